@@ -78,7 +78,7 @@ function(cairn_library name)
 endfunction()
 
 # One library for the messages of each folder of proto. The program has the whole Protobuf library,
-# because the etcd door translates messages to JSON; two variants of it in one program would disturb
+# because the etcd port translates messages to JSON; two variants of it in one program would disturb
 # each other.
 function(cairn_messages name folder)
   file(GLOB protos CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.proto)
@@ -118,20 +118,20 @@ cairn_library(net FOLDERS src/net/http src/net/grpc src/net/peers
 # Boost compiles slowly, so a change of another source must not compile it again.
 set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-cairn_library(door FOLDERS src/node/door src/net/zmtp USES cairn_net cairn_etcd_proto)
+cairn_library(ports FOLDERS src/node/ports src/net/zmtp USES cairn_net cairn_etcd_proto)
 # The page is part of the program.
-file(GLOB page_files CONFIGURE_DEPENDS src/node/door/http/page/* src/verifiers/verify.mjs)
+file(GLOB page_files CONFIGURE_DEPENDS src/node/ports/http/page/* src/verifiers/verify.mjs)
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/recording.template
                    COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/recording.template
-                           -P ${PROJECT_SOURCE_DIR}/src/node/door/http/recording.cmake
-                   DEPENDS ${page_files} src/node/door/http/recording.cmake VERBATIM)
+                           -P ${PROJECT_SOURCE_DIR}/src/node/ports/http/recording.cmake
+                   DEPENDS ${page_files} src/node/ports/http/recording.cmake VERBATIM)
 list(APPEND page_files ${PROJECT_BINARY_DIR}/recording.template)
 string(REPLACE ";" "," page_list "${page_files}")
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/page_files.cc
                    COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/page_files.cc
-                           -DFILES=${page_list} -P ${PROJECT_SOURCE_DIR}/src/node/door/http/embed.cmake
-                   DEPENDS ${page_files} src/node/door/http/embed.cmake VERBATIM)
-target_sources(cairn_door PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
+                           -DFILES=${page_list} -P ${PROJECT_SOURCE_DIR}/src/node/ports/http/embed.cmake
+                   DEPENDS ${page_files} src/node/ports/http/embed.cmake VERBATIM)
+target_sources(cairn_ports PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
 set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
 # build/verify.html verifies proofs from the disk, so it contains its script.
@@ -140,8 +140,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/verifiers/ver
 configure_file(src/verifiers/verify.html.in verify.html @ONLY)
 cairn_library(client FOLDERS src/client USES cairn_wire cairn_config)
 cairn_library(load FOLDERS src/cli/load USES cairn_client)
-cairn_library(node FOLDERS src/node EXCEPT src/node/door src/node/start
-              USES cairn_engine cairn_door cairn_storage cairn_config cairn_crashtest_proto
+cairn_library(node FOLDERS src/node EXCEPT src/node/ports src/node/start
+              USES cairn_engine cairn_ports cairn_storage cairn_config cairn_crashtest_proto
                    spdlog::spdlog fmt::fmt)
 cairn_library(server FOLDERS src/node/start src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
@@ -153,7 +153,7 @@ cairn_library(cli FOLDERS src/cli
 
 add_executable(cairn src/cli/main.cc)
 # The linker keeps the first copy of each template, so the optimised objects come before the cold ones.
-foreach(part node door engine storage core net wire base load client)
+foreach(part node ports engine storage core net wire base load client)
   target_link_libraries(cairn PRIVATE $<TARGET_OBJECTS:cairn_${part}>)
 endforeach()
 target_link_libraries(cairn PRIVATE cairn_cli)

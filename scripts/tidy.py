@@ -31,7 +31,7 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
     {"src/cli": (".", "server", "offline", "load render", "terminal")},
-    {"src/node": ("start", ".", "door")},
+    {"src/node": ("start", ".", "ports")},
     {"src/client": (".",)},
     {"src/net": ("peers zmtp", "grpc", "http", "wire", "codec"),
      "storage": ("migration", "directory", "salvage history state", "ledger", "checkpoints", "files")},
@@ -66,7 +66,7 @@ PACKAGES = (
     ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup", "src/core/kv"), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"),
-     ("src/net", "src/node/door/etcd", "src/node/faults", "src/cli/crashtest"), None),
+     ("src/net", "src/node/ports/etcd", "src/node/faults", "src/cli/crashtest"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/base/common/printable.cc", "src/core/chain",
                                             "src/net/wire/curve.cc"), None),
     ("OpenSSL", re.compile(r"openssl/"), ("src/core/chain/sha256.cc", "src/base/keys/authority.cc",

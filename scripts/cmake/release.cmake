@@ -31,7 +31,7 @@ endif()
 file(CONFIGURE OUTPUT ${OUT}/release.cc @ONLY CONTENT [[
 #include "cli/release.h"
 
-const char* cairn::cli::ReleaseWords() { return "release @VERSION@, commit @commit@"; }
+const char* cairn::cli::ReleaseDescription() { return "release @VERSION@, commit @commit@"; }
 ]])
 file(CONFIGURE OUTPUT ${OUT}/package_version.cmake @ONLY CONTENT [[
 set(CPACK_DEBIAN_PACKAGE_VERSION @package_version@)

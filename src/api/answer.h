@@ -19,12 +19,12 @@ enum class ChangeRefusal : std::uint8_t {
   kIdInUse = 2,
   kAddressInUse = 3,  ///< Another member has the address or the key.
   kBadAddress = 4,
-  kTooMany = 5,
+  kTooManyMembers = 5,
   kLastVoter = 6,
   // With Code::kUnavailable.
-  kChangeOpen = 7,  ///< An earlier change is not complete, or the change could not be proved.
+  kChangeInProgress = 7,  ///< An earlier change is not complete, or the change could not be proved.
   kNoQuorumLeft = 8,
-  kReadmissionDue = 9,
+  kReadmissionPending = 9,
   kBehind = 10,
   // With Code::kUsage.
   kNoClusterKey = 11,  ///< A voter's cluster file lacks the cluster key.
@@ -49,7 +49,7 @@ struct Answer {
   [[nodiscard]] Status status() const { return {code, message, reason}; }
 };
 
-[[nodiscard]] inline Answer AnswerOf(const Status& status) {
+[[nodiscard]] inline Answer AnswerFromStatus(const Status& status) {
   return {
       .code = status.code(), .message = status.message(), .value = {}, .reason = status.reason()};
 }

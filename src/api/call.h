@@ -54,7 +54,7 @@ struct FaultCall {
     kFailLink = 1,
     kFixLink = 2,
     kFailProcess = 3,
-    // Stops (node/faults/stops.h).
+    // Stops (node/faults/fault_injector.h).
     kDelay = 4,
     kHoldAccepted = 5,
     kHoldPromise = 6,

@@ -18,22 +18,22 @@ std::optional<LeaseGrant> DecodeGrant(std::string_view bytes) {
   return valid ? std::optional(grant) : std::nullopt;
 }
 
-std::string EncodeRevoke(const LeaseEnd& end) {
-  return Writer().U64(end.id).U64(end.granted).Take();
+std::string EncodeRevoke(const LeaseRevoke& revoke) {
+  return Writer().U64(revoke.id).U64(revoke.granted).Take();
 }
 
-std::optional<LeaseEnd> DecodeRevoke(std::string_view bytes) {
+std::optional<LeaseRevoke> DecodeRevoke(std::string_view bytes) {
   Reader r(bytes);
-  LeaseEnd end;
-  end.id = r.U64();
-  end.granted = r.U64();
-  return r.AtEnd() && end.id != 0 ? std::optional(end) : std::nullopt;
+  LeaseRevoke revoke;
+  revoke.id = r.U64();
+  revoke.granted = r.U64();
+  return r.AtEnd() && revoke.id != 0 ? std::optional(revoke) : std::nullopt;
 }
 
 std::string EncodeLeases(const std::vector<LeaseState>& leases) {
   Writer w;
   for (const LeaseState& lease : leases) {
-    w.U64(lease.id).U32(lease.seconds).U64(lease.left);
+    w.U64(lease.id).U32(lease.seconds).U64(lease.remaining);
   }
   return w.Take();
 }
@@ -45,7 +45,7 @@ std::vector<LeaseState> DecodeLeases(std::string_view bytes) {
     LeaseState lease;
     lease.id = r.U64();
     lease.seconds = r.U32();
-    lease.left = r.U64();
+    lease.remaining = r.U64();
     if (r.ok()) {
       leases.push_back(lease);
     }

@@ -17,16 +17,16 @@ using LeaseId = std::uint64_t;
 
 /// Maps a random number to an id that cairn and etcd's clients spell alike. Those clients treat ids
 /// as signed and omit leading zeros in lock keys, so the first of the 16 hex digits is 1 to 7.
-[[nodiscard]] constexpr LeaseId LeaseIdFrom(std::uint64_t random) {
-  constexpr LeaseId kFirst = LeaseId{1} << 60U;
-  return kFirst + random % (7 * kFirst);
+[[nodiscard]] constexpr LeaseId LeaseIdFromRandom(std::uint64_t random) {
+  constexpr LeaseId kMinId = LeaseId{1} << 60U;
+  return kMinId + random % (7 * kMinId);
 }
 
 /// Bounds on a lease's time to live.
 inline constexpr std::uint32_t kMinLeaseSeconds = 1;
 inline constexpr std::uint32_t kMaxLeaseSeconds = 365 * 24 * 3600;
 /// The most leases in one answer; their encoding fits into 1 MiB.
-inline constexpr std::size_t kMostListedLeases = 50'000;
+inline constexpr std::size_t kMaxListedLeases = 50'000;
 
 /// The value of a kLease request: u64 id | u32 seconds.
 struct LeaseGrant {
@@ -36,14 +36,14 @@ struct LeaseGrant {
 [[nodiscard]] std::string EncodeGrant(const LeaseGrant& grant);
 [[nodiscard]] std::optional<LeaseGrant> DecodeGrant(std::string_view bytes);
 /// The value of a kRevoke request: u64 id | u64 granted.
-struct LeaseEnd {
+struct LeaseRevoke {
   LeaseId id = 0;
   Slot granted = 0;  ///< The slot of the grant to revoke; 0 matches any.
 
-  friend bool operator==(const LeaseEnd&, const LeaseEnd&) = default;
+  friend bool operator==(const LeaseRevoke&, const LeaseRevoke&) = default;
 };
-[[nodiscard]] std::string EncodeRevoke(const LeaseEnd& end);
-[[nodiscard]] std::optional<LeaseEnd> DecodeRevoke(std::string_view bytes);
+[[nodiscard]] std::string EncodeRevoke(const LeaseRevoke& revoke);
+[[nodiscard]] std::optional<LeaseRevoke> DecodeRevoke(std::string_view bytes);
 
 /// Asks the leader for a lease's remaining time, after renewing the lease if `renew` is set. Id 0
 /// lists all leases and renews none.
@@ -58,7 +58,7 @@ struct LeaseCall {
 struct LeaseState {
   LeaseId id = 0;
   std::uint32_t seconds = 0;  ///< The granted time to live.
-  Micros left = 0;            ///< Time until expiry.
+  Micros remaining = 0;       ///< Time until expiry.
 
   friend bool operator==(const LeaseState&, const LeaseState&) = default;
 };

@@ -13,7 +13,7 @@
 namespace cairn::api {
 
 /// Advice for the operator of a node whose cluster file lacks the cluster key.
-inline constexpr std::string_view kLoadClusterKey =
+inline constexpr std::string_view kClusterKeyAdvice =
     "copy a cluster file with the key there (`cairn member list --toml` prints one), and run "
     "`cairn keys reload`";
 
@@ -39,7 +39,7 @@ struct ManageCall {
   Kind kind = Kind::kLead;
   NodeId node = 0;
   ClusterVersion version = 0;
-  std::uint32_t without = 0;  ///< kUpgrade: bit i means that node i need not be connected.
+  std::uint32_t skipped_nodes = 0;  ///< kUpgrade: bit i means that node i need not be connected.
   RetentionPolicy policy = {};
   /// kPrune: a decided slot. kAdd and kRemove: a slot decided before the first transmission, or 0;
   /// it distinguishes the intended member from an earlier or later member with the same id.

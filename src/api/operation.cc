@@ -12,7 +12,7 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::array<OperationRow, 17> kTable = {{
+constexpr std::array<OperationInfo, 17> kOperations = {{
     {Op::kPut, "put", true, true, true, 0, std::nullopt},
     {Op::kDel, "del", true, true, false, 0, std::nullopt},
     {Op::kTxn, "txn", true, false, true, 0, std::nullopt},
@@ -32,16 +32,16 @@ constexpr std::array<OperationRow, 17> kTable = {{
     {Op::kSkip, "skip", false, false, true, 2, std::nullopt},
 }};
 
-Status TooLong(std::string_view what, std::size_t size, std::size_t limit, const char* in_words) {
+Status TooLong(std::string_view what, std::size_t size, std::size_t limit, const char* limit_text) {
   return Status::Usage("the " + std::string(what) + " has " + std::to_string(size) +
-                       " bytes, the limit is " + std::to_string(limit) + " (" + in_words + ")");
+                       " bytes, the limit is " + std::to_string(limit) + " (" + limit_text + ")");
 }
 
 }  // namespace
 
-const OperationRow* FindOperation(Op op) {
-  const auto* row = std::ranges::find(kTable, op, &OperationRow::op);
-  return row == kTable.end() ? nullptr : row;
+const OperationInfo* FindOperation(Op op) {
+  const auto* info = std::ranges::find(kOperations, op, &OperationInfo::op);
+  return info == kOperations.end() ? nullptr : info;
 }
 
 bool IsTransaction(Op op) { return op == Op::kTxn; }
@@ -52,16 +52,16 @@ std::string NameOf(Op op) {
   if (op == Op::kHidden) {
     return "hidden";
   }
-  const OperationRow* row = FindOperation(op);
-  return row != nullptr ? std::string(row->name) : "op " + std::to_string(static_cast<int>(op));
+  const OperationInfo* info = FindOperation(op);
+  return info != nullptr ? std::string(info->name) : "op " + std::to_string(static_cast<int>(op));
 }
 
-std::size_t LoadOf(const Request& request) {
+std::size_t ApplyCost(const Request& request) {
   if (!IsTransaction(request.op)) {
     return 0;
   }
   const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
-  return transaction.ok() ? LoadOf(transaction.value()) : 0;
+  return transaction.ok() ? ApplyCost(transaction.value()) : 0;
 }
 
 Status CheckKey(std::string_view key) {
@@ -88,22 +88,22 @@ Status CheckBody(Op op, std::string_view value) {
 }
 
 Status CheckOperation(Op op, std::string_view key, std::string_view value) {
-  const OperationRow* row = FindOperation(op);
-  if (row == nullptr || !row->of_clients) {
+  const OperationInfo* info = FindOperation(op);
+  if (info == nullptr || !info->is_client_op) {
     return Status::Denied("\"" + NameOf(op) + "\" is not a client operation");
   }
-  CAIRN_RETURN_IF_ERROR(row->has_key ? CheckKey(key) : Status::Ok());
-  if (!row->has_key && !key.empty()) {
+  CAIRN_RETURN_IF_ERROR(info->has_key ? CheckKey(key) : Status::Ok());
+  if (!info->has_key && !key.empty()) {
     return Status::Usage("a " + NameOf(op) + " has no key of its own");
   }
   if (value.size() > kMaxValueBytes) {
     return TooLong(IsTransaction(op) ? "request with its keys, values and options" : "value",
                    value.size(), kMaxValueBytes, "1,552 KiB");
   }
-  if (!row->has_value && !value.empty()) {
+  if (!info->has_value && !value.empty()) {
     return Status::Usage("a " + NameOf(op) + " has no value");
   }
-  return row->has_key ? Status::Ok() : CheckBody(op, value);
+  return info->has_key ? Status::Ok() : CheckBody(op, value);
 }
 
 Status CheckRequest(const Request& request) {

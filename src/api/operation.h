@@ -11,18 +11,18 @@
 
 namespace cairn::api {
 
-struct OperationRow {
+struct OperationInfo {
   Op op;
-  std::string_view name;     ///< Shown to users, and the "op" field in JSON.
-  bool of_clients;           ///< False if only the cluster itself may issue it.
-  bool has_key;              ///< False if the request's key must be empty.
-  bool has_value;            ///< False if the request's value must be empty.
-  Slot first;                ///< The first slot at which it may appear.
-  std::optional<Slot> last;  ///< The last such slot, inclusive, if there is one.
+  std::string_view name;          ///< Shown to users, and the "op" field in JSON.
+  bool is_client_op;              ///< False if only the cluster itself may issue it.
+  bool has_key;                   ///< False if the request's key must be empty.
+  bool has_value;                 ///< False if the request's value must be empty.
+  Slot first_slot;                ///< The first slot at which it may appear.
+  std::optional<Slot> last_slot;  ///< The last such slot, inclusive, if there is one.
 };
 
 /// Returns null if this release does not know the operation.
-[[nodiscard]] const OperationRow* FindOperation(Op op);
+[[nodiscard]] const OperationInfo* FindOperation(Op op);
 /// Returns true if the request's value is an encoded transaction (api/transaction_format.h).
 [[nodiscard]] bool IsTransaction(Op op);
 [[nodiscard]] bool IsDelete(Op op);
@@ -31,7 +31,7 @@ struct OperationRow {
 
 /// Estimates the cost of applying a request beyond its own size, in bytes of a block. A small
 /// transaction may read a lot of data.
-[[nodiscard]] std::size_t LoadOf(const Request& request);
+[[nodiscard]] std::size_t ApplyCost(const Request& request);
 
 /// Returns kUsage if the key is empty or too long (base/common/limits.h).
 [[nodiscard]] Status CheckKey(std::string_view key);

@@ -10,9 +10,9 @@
 namespace cairn::api {
 namespace {
 
-std::string Shown(std::string_view key) {
-  constexpr std::size_t kShown = 64;  // A longer key would bury the reason in the message.
-  return "\"" + Printable(key, kShown) + (key.size() > kShown ? "…\"" : "\"");
+std::string QuoteKey(std::string_view key) {
+  constexpr std::size_t kMaxShownBytes = 64;  // A longer key would bury the reason in the message.
+  return "\"" + Printable(key, kMaxShownBytes) + (key.size() > kMaxShownBytes ? "…\"" : "\"");
 }
 
 bool AnyCovers(const std::vector<std::string>& prefixes, const std::string& from,
@@ -28,14 +28,14 @@ bool MayOnlyAppend(const Caller& caller, const std::string& key) {
          !MayChange(caller, key, KeyAfter(key));
 }
 
-std::string WhatIsAllowed(const Caller& caller) {
+std::string DescribeRights(const Caller& caller) {
   std::string text = "the key \"" + caller.name + "\" is a " + std::string(NameOf(caller.role));
   if (caller.role == Role::kAdmin) {
     text.replace(text.size() - 7, 1, "an");
   }
   const auto add = [&text](const std::string& lead, const std::vector<std::string>& prefixes) {
     for (std::size_t i = 0; i < prefixes.size(); ++i) {
-      text += (i == 0 ? lead + " the keys that begin with " : " or ") + Shown(prefixes[i]);
+      text += (i == 0 ? lead + " the keys that begin with " : " or ") + QuoteKey(prefixes[i]);
     }
   };
   add(" of", caller.prefixes);
@@ -44,16 +44,16 @@ std::string WhatIsAllowed(const Caller& caller) {
   return text;
 }
 
-Status Deny(const Caller& caller, const std::string& what) {
-  return Status::Denied(what + " is not allowed: " + WhatIsAllowed(caller) +
+Status Deny(const Caller& caller, const std::string& action) {
+  return Status::Denied(action + " is not allowed: " + DescribeRights(caller) +
                         "; its [[client]] table in the nodes' cluster file says so");
 }
 
-Status CheckKeys(const Caller& caller, const std::string& what, const std::string& from,
+Status CheckKeys(const Caller& caller, const std::string& action, const std::string& from,
                  const std::string& to) {
-  return Covers(caller, from, to)
-             ? Status::Ok()
-             : Deny(caller, what + " " + Shown(from) + (to == KeyAfter(from) ? "" : " and on"));
+  return MayRead(caller, from, to) ? Status::Ok()
+                                   : Deny(caller, action + " " + QuoteKey(from) +
+                                                      (to == KeyAfter(from) ? "" : " and on"));
 }
 
 Status CheckSpan(const Caller& caller, const KeySpan& span) {
@@ -61,20 +61,20 @@ Status CheckSpan(const Caller& caller, const KeySpan& span) {
 }
 
 /// Checks read access for all comparisons and both branches: a branch not taken leaks data, too.
-Status CheckParts(const Caller& caller, const Transaction& transaction) {
+Status CheckReads(const Caller& caller, const Transaction& transaction) {
   for (const Compare& compare : transaction.compares) {
     CAIRN_RETURN_IF_ERROR(CheckSpan(caller, compare.keys));
   }
   for (const std::vector<TxnOperation>* branch : {&transaction.then, &transaction.otherwise}) {
     for (const TxnOperation& operation : *branch) {
       Status status = std::visit(
-          [&caller](const auto& each) {
-            if constexpr (std::is_same_v<decltype(each), const Transaction&>) {
-              return CheckParts(caller, each);
-            } else if constexpr (requires { each.keys; }) {
-              return CheckSpan(caller, each.keys);
+          [&caller](const auto& item) {
+            if constexpr (std::is_same_v<decltype(item), const Transaction&>) {
+              return CheckReads(caller, item);
+            } else if constexpr (requires { item.keys; }) {
+              return CheckSpan(caller, item.keys);
             } else {
-              return CheckSpan(caller, {.from = each.key});
+              return CheckSpan(caller, {.from = item.key});
             }
           },
           operation);
@@ -95,10 +95,10 @@ bool ImpliesAbsence(const Compare& compare, bool holds) {
                                    : compare.number == 0 && holds == (compare.relation == kEqual);
 }
 
-Status CheckChange(const Caller& caller, const std::string& what, const KeySpan& keys) {
+Status CheckChange(const Caller& caller, const std::string& action, const KeySpan& keys) {
   return MayChange(caller, keys.from, keys.to.value_or(KeyAfter(keys.from)))
              ? Status::Ok()
-             : Deny(caller, what + " " + Shown(keys.from) + (keys.to ? " and on" : ""));
+             : Deny(caller, action + " " + QuoteKey(keys.from) + (keys.to ? " and on" : ""));
 }
 
 Status CheckPut(const Caller& caller, const TxnPut& put, bool is_absent) {
@@ -107,7 +107,7 @@ Status CheckPut(const Caller& caller, const TxnPut& put, bool is_absent) {
   }
   return is_absent && put.lease == 0
              ? Status::Ok()
-             : Deny(caller, "put " + Shown(put.key) +
+             : Deny(caller, "put " + QuoteKey(put.key) +
                                 (put.lease != 0 ? " with a lease"
                                                 : " without the condition that it is absent"));
 }
@@ -138,9 +138,9 @@ Status CheckWrites(const Caller& caller, const Transaction& transaction,
   return Status::Ok();
 }
 
-class Judge {
+class PermissionChecker {
  public:
-  explicit Judge(const Caller& caller) : caller_(caller) {}
+  explicit PermissionChecker(const Caller& caller) : caller_(caller) {}
 
   Status operator()(const Hello& /*call*/) const { return Status::Ok(); }
   Status operator()(const StatusCall& /*call*/) const { return Status::Ok(); }
@@ -158,37 +158,39 @@ class Judge {
                      call.view == View::kVersions ? KeyAfter(call.from) : call.to);
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
-  Status operator()(const BackupCall& /*call*/) const { return NeedAllKeys("a backup"); }
+  Status operator()(const BackupCall& /*call*/) const { return RequireAllKeys("a backup"); }
   /// A head alone reveals only the number of blocks.
   Status operator()(const HeadCall& call) const {
     if (call.entries && !call.recover) {
       return CheckKeys(caller_, "a proof of", call.entries->from, call.entries->to);
     }
-    return call.recover ? NeedAdmin("a recovery of the keys") : Status::Ok();
+    return call.recover ? RequireAdmin("a recovery of the keys") : Status::Ok();
   }
   /// The node checks MaySee later, once it has found the request.
   Status operator()(const ReceiptCall& call) const {
     return call.key.empty() ? Status::Ok() : CheckKey("a receipt of", call.key);
   }
   Status operator()(const LeaseCall& call) const {
-    return call.renew ? NeedWriter("keeping a lease alive") : Status::Ok();
+    return call.renew ? RequireWriter("keeping a lease alive") : Status::Ok();
   }
-  Status operator()(const FaultCall& /*call*/) const { return NeedAdmin("a fault"); }
-  Status operator()(const ManageCall& /*call*/) const { return NeedAdmin("managing the cluster"); }
-  Status operator()(const ReloadCall& /*call*/) const { return NeedAdmin("a reload"); }
+  Status operator()(const FaultCall& /*call*/) const { return RequireAdmin("a fault"); }
+  Status operator()(const ManageCall& /*call*/) const {
+    return RequireAdmin("managing the cluster");
+  }
+  Status operator()(const ReloadCall& /*call*/) const { return RequireAdmin("a reload"); }
   Status operator()(const Write& call) const {
     const Request& request = call.request;
     const std::string name = NameOf(request.op);
-    CAIRN_RETURN_IF_ERROR(NeedWriter(name));
+    CAIRN_RETURN_IF_ERROR(RequireWriter(name));
     if (IsTransaction(request.op)) {
       return CheckEncoded(request.value);
     }
     if (request.op == Op::kCompact) {
-      return NeedAllKeys(name);
+      return RequireAllKeys(name);
     }
-    const OperationRow* row = FindOperation(request.op);
-    return row != nullptr && row->has_key ? CheckChange(caller_, name, {request.key})
-                                          : Status::Ok();
+    const OperationInfo* info = FindOperation(request.op);
+    return info != nullptr && info->has_key ? CheckChange(caller_, name, {request.key})
+                                            : Status::Ok();
   }
 
  private:
@@ -197,20 +199,20 @@ class Judge {
     if (!transaction.ok() || !caller_.is_limited()) {
       return transaction.status();
     }
-    CAIRN_RETURN_IF_ERROR(CheckParts(caller_, transaction.value()));
+    CAIRN_RETURN_IF_ERROR(CheckReads(caller_, transaction.value()));
     return CheckWrites(caller_, transaction.value());
   }
-  [[nodiscard]] Status CheckKey(const std::string& what, const std::string& key) const {
-    return CheckKeys(caller_, what, key, KeyAfter(key));
+  [[nodiscard]] Status CheckKey(const std::string& action, const std::string& key) const {
+    return CheckKeys(caller_, action, key, KeyAfter(key));
   }
-  [[nodiscard]] Status NeedAllKeys(const std::string& what) const {
-    return caller_.is_limited() ? Deny(caller_, what) : Status::Ok();
+  [[nodiscard]] Status RequireAllKeys(const std::string& action) const {
+    return caller_.is_limited() ? Deny(caller_, action) : Status::Ok();
   }
-  [[nodiscard]] Status NeedAdmin(const std::string& what) const {
-    return caller_.role == Role::kAdmin ? Status::Ok() : Deny(caller_, what);
+  [[nodiscard]] Status RequireAdmin(const std::string& action) const {
+    return caller_.role == Role::kAdmin ? Status::Ok() : Deny(caller_, action);
   }
-  [[nodiscard]] Status NeedWriter(const std::string& what) const {
-    return caller_.role == Role::kReader ? Deny(caller_, what) : Status::Ok();
+  [[nodiscard]] Status RequireWriter(const std::string& action) const {
+    return caller_.role == Role::kReader ? Deny(caller_, action) : Status::Ok();
   }
 
   const Caller& caller_;
@@ -238,7 +240,7 @@ std::vector<std::string> Caller::ReadablePrefixes() const {
   return all;
 }
 
-bool Covers(const Caller& caller, const std::string& from, const std::string& to) {
+bool MayRead(const Caller& caller, const std::string& from, const std::string& to) {
   return MayChange(caller, from, to) || AnyCovers(caller.read_prefixes, from, to) ||
          AnyCovers(caller.append_prefixes, from, to);
 }
@@ -251,13 +253,13 @@ bool AddAppendConditions(const Caller& caller, Request* request) {
   if (caller.append_prefixes.empty() || (request->op != Op::kPut && !IsTransaction(request->op))) {
     return false;
   }
-  Result<Transaction> sent = IsTransaction(request->op)
-                                 ? DecodeTransaction(request->value)
-                                 : Transaction{.then = {TxnPut{request->key, request->value}}};
-  if (!sent.ok() || !sent->compares.empty() || !sent->otherwise.empty()) {
+  Result<Transaction> original = IsTransaction(request->op)
+                                     ? DecodeTransaction(request->value)
+                                     : Transaction{.then = {TxnPut{request->key, request->value}}};
+  if (!original.ok() || !original->compares.empty() || !original->otherwise.empty()) {
     return false;
   }
-  Transaction guarded = std::move(sent).value();
+  Transaction guarded = std::move(original).value();
   for (const TxnOperation& operation : guarded.then) {
     if (const auto* put = std::get_if<TxnPut>(&operation);
         put != nullptr && MayOnlyAppend(caller, put->key)) {
@@ -274,32 +276,32 @@ bool AddAppendConditions(const Caller& caller, Request* request) {
 }
 
 Status CheckPermission(const Caller& caller, const CallBody& call) {
-  return std::visit(Judge(caller), call);
+  return std::visit(PermissionChecker(caller), call);
 }
 
-bool NamesLease(const Request& request) {
+bool RefersToLease(const Request& request) {
   if (!IsTransaction(request.op)) {
     return request.op == Op::kRevoke;
   }
   const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
-  const auto names_one = [](const TxnOperation& operation) {
+  const auto has_lease = [](const TxnOperation& operation) {
     const auto* put = std::get_if<TxnPut>(&operation);
     return put != nullptr && put->lease != 0;
   };
-  return transaction.ok() && AnyOperation(transaction.value(), names_one);
+  return transaction.ok() && AnyOperation(transaction.value(), has_lease);
 }
 
 bool MaySee(const Caller& caller, const Request& request) {
-  const OperationRow* row = FindOperation(request.op);
-  if (!caller.is_limited() || (row != nullptr && !row->of_clients)) {
+  const OperationInfo* info = FindOperation(request.op);
+  if (!caller.is_limited() || (info != nullptr && !info->is_client_op)) {
     return true;
   }
   if (IsTransaction(request.op)) {
     const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
-    return transaction.ok() && CheckParts(caller, transaction.value()).ok();
+    return transaction.ok() && CheckReads(caller, transaction.value()).ok();
   }
-  return row != nullptr && row->has_key ? Covers(caller, request.key, KeyAfter(request.key))
-                                        : request.author == caller.author;
+  return info != nullptr && info->has_key ? MayRead(caller, request.key, KeyAfter(request.key))
+                                          : request.author == caller.author;
 }
 
 }  // namespace cairn::api

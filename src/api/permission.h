@@ -27,7 +27,7 @@ struct Caller {
   /// Limits a reader or writer to the keys with one of these prefixes; see is_limited().
   std::vector<std::string> prefixes = {};
   Author author = {};
-  Hash token = {};  ///< SHA-256 of the caller's HTTP token; zero if it has no token.
+  Hash token_hash = {};  ///< SHA-256 of the caller's HTTP token; zero if it has no token.
   std::vector<std::string> read_prefixes = {};    ///< Further keys that it may only read.
   std::vector<std::string> append_prefixes = {};  ///< Further keys that it may read and create.
 
@@ -43,7 +43,7 @@ struct Caller {
 
 /// Returns true if the caller may read [from, to), where an empty `to` means no upper bound. A
 /// single prefix must cover the whole range.
-[[nodiscard]] bool Covers(const Caller& caller, const std::string& from, const std::string& to);
+[[nodiscard]] bool MayRead(const Caller& caller, const std::string& from, const std::string& to);
 /// Like MayRead, for overwriting and deleting. Does not check the role.
 [[nodiscard]] bool MayChange(const Caller& caller, const std::string& from, const std::string& to);
 
@@ -56,7 +56,7 @@ bool AddAppendConditions(const Caller& caller, Request* request);
 [[nodiscard]] Status CheckPermission(const Caller& caller, const CallBody& call);
 
 /// Returns true if the request refers to an existing lease. Limited callers may only use their own.
-[[nodiscard]] bool NamesLease(const Request& request);
+[[nodiscard]] bool RefersToLease(const Request& request);
 
 /// Returns true if the caller may see this request in the chain: it may read all of the request's
 /// keys, or is the author of a keyless request. Everybody may see the cluster's own requests.

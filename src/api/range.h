@@ -36,14 +36,14 @@ enum class View : std::uint8_t {
 
 /// Inclusive bounds on an entry's `revision` and `created`. 0 means no bound.
 struct RevisionFilter {
-  Revision least = 0;
-  Revision most = 0;
-  Revision least_created = 0;
-  Revision most_created = 0;
+  Revision min_revision = 0;
+  Revision max_revision = 0;
+  Revision min_created = 0;
+  Revision max_created = 0;
 
-  [[nodiscard]] bool Admits(Revision revision, Revision created) const {
-    return revision >= least && (most == 0 || revision <= most) && created >= least_created &&
-           (most_created == 0 || created <= most_created);
+  [[nodiscard]] bool Matches(Revision revision, Revision created) const {
+    return revision >= min_revision && (max_revision == 0 || revision <= max_revision) &&
+           created >= min_created && (max_created == 0 || created <= max_created);
   }
   friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
 };
@@ -58,12 +58,12 @@ struct RangeCall {
   bool count_only = false;  ///< Returns only RangePart::count.
   bool stale = false;       ///< Reads the node's local state; otherwise linearizable (R9).
   View view = View::kPresent;
-  Revision revision = 0;      ///< See View.
-  std::uint32_t place = 0;    ///< kChanges: skips this many changes of the next revision.
-  std::uint32_t wait_ms = 0;  ///< kChanges: how long to wait for the first change.
+  Revision revision = 0;            ///< See View.
+  std::uint32_t change_offset = 0;  ///< kChanges: skips this many changes of the next revision.
+  std::uint32_t wait_ms = 0;        ///< kChanges: how long to wait for the first change.
   /// The call continues an earlier read, so a compaction since then does not fail it. With
   /// kPresent, the caller will continue from this part even if the limit ends it. Proto: `goes_on`.
-  bool goes_on = false;
+  bool is_continuation = false;
   /// kChanges: fills RangePart::previous.
   bool with_previous = false;
   /// kPresent and kAt: entries that don't match appear in `count`, but don't use up `limit`.
@@ -81,7 +81,7 @@ struct RangeCall {
   /// the reply covers. Only the node's own ports can set this field; the client protocol lacks it.
   std::vector<std::string> keys = {};
 };
-inline constexpr std::uint32_t kMostWaitMs = 60'000;
+inline constexpr std::uint32_t kMaxWaitMs = 60'000;
 
 struct RangePart {
   std::vector<Entry> entries = {};
@@ -91,8 +91,9 @@ struct RangePart {
   /// The store's revision at `slot`. kVersions: the revision of the next call; 0 at the end.
   /// kChanges: the last revision whose changes were all sent.
   Revision revision = 0;
-  std::uint32_t place = 0;  ///< kChanges: the changes of the next revision that were covered.
-  Revision compacted = 0;   ///< The first readable revision (api/compaction.h); 0: all are.
+  std::uint32_t change_offset =
+      0;                   ///< kChanges: the changes of the next revision that were covered.
+  Revision compacted = 0;  ///< The first readable revision (api/compaction.h); 0: all are.
   /// kChanges with `with_previous`: the version that each entry replaced; an empty key if none.
   std::vector<Entry> previous = {};
 };

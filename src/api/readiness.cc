@@ -4,20 +4,20 @@ namespace cairn::api {
 
 std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report) {
   const ReplicaStatus& status = report.replica;
-  const Member* const own = report.members.table.Find(status.node);
-  const bool needs_no_vote = own != nullptr && own->role == MemberRole::kLearner;
+  const Member* const self = report.members.table.Find(status.node);
+  const bool needs_no_vote = self != nullptr && self->role == MemberRole::kLearner;
   const bool member = status.role != NodeRole::kForming && status.role != NodeRole::kRemoved &&
                       (status.role != NodeRole::kLearner || needs_no_vote);
   const bool sees_quorum = status.quorum && status.leader != 0;
   return {
       {"member", member && !status.leaving ? "" : status.words},
       {"quorum", sees_quorum ? "" : status.words},
-      {"caught-up", status.goal <= status.applied + kNewsBehind
+      {"caught-up", status.goal <= status.applied + kMaxLagSlots
                         ? ""
                         : "it has applied " + std::to_string(status.applied) + " of " +
                               std::to_string(status.goal) + " blocks"},
       {"writes", status.full ? "its disk is full: it takes no new blocks" : ""},
-      {"state", report.comparison.is_disputed ? std::string(kDisputedState) : ""},
+      {"state", report.comparison.is_disputed ? std::string(kDisputedStateMessage) : ""},
   };
 }
 

@@ -10,13 +10,13 @@
 namespace cairn::api {
 
 /// The lag that still counts as caught up. Under load a follower is normally a few blocks behind.
-inline constexpr Slot kNewsBehind = 64;
+inline constexpr Slot kMaxLagSlots = 64;
 
 /// A node whose event loop stalls for this long, as in a hung sync, serves nobody, and its last
 /// status report is no longer valid.
-inline constexpr Micros kLoopHangs = 3 * kSecond;
+inline constexpr Micros kLoopStallTimeout = 3 * kSecond;
 
-inline constexpr std::string_view kDisputedState =
+inline constexpr std::string_view kDisputedStateMessage =
     "this node's state differs from another node's, and no majority confirms it: see `cairn "
     "status`";
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/node_condition.h"
 #include "api/node_state.h"
-#include "api/situation.h"
 #include "base/common/ballot.h"
 #include "base/common/members.h"
 #include "base/common/retention.h"

@@ -11,70 +11,70 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, std::uint32_t>, 5> kKinds = {
+constexpr std::array<std::pair<std::string_view, std::uint32_t>, 5> kTraceKindNames = {
     {{"peers", kTracePeers},
      {"blocks", kTraceBlocks},
      {"disk", kTraceDisk},
      {"heartbeats", kTraceHeartbeats},
      {"all", kTraceAll}}};
 
-using Verb = TraceVerb;
+using Type = TraceEventType;
 
-constexpr std::array<TraceRow, static_cast<std::size_t>(Verb::kLast) + 1> kRows = {{
-    {Verb::kHeartbeat, "Heartbeat", kTraceHeartbeats, "promised", "tip", ""},
-    {Verb::kPrepare, "Prepare", kTracePeers, "ballot", "", ""},
-    {Verb::kPromise, "Promise", kTracePeers, "ballot", "tip", "blocks"},
-    {Verb::kRefuse, "Refuse", kTracePeers, "promised", "", ""},
-    {Verb::kAcceptSync, "AcceptSync", kTraceBlocks, "ballot", "tip", "blocks"},
-    {Verb::kAccept, "Accept", kTraceBlocks, "ballot", "slot", "requests"},
-    {Verb::kAccepted, "Accepted", kTraceBlocks, "ballot", "tip", ""},
-    {Verb::kBehind, "Behind", kTraceBlocks, "ballot", "tip", ""},
-    {Verb::kFetch, "Fetch", kTraceBlocks, "ballot", "slot", ""},
-    {Verb::kBlocks, "Blocks", kTraceBlocks, "ballot", "slot", ""},
-    {Verb::kProbe, "Probe", kTracePeers, "ballot", "", ""},
-    {Verb::kProbeAck, "ProbeAck", kTracePeers, "ballot", "", ""},
-    {Verb::kForwardWrite, "ForwardWrite", kTracePeers, "ballot", "", ""},
-    {Verb::kForwardRead, "ForwardRead", kTracePeers, "ballot", "", ""},
-    {Verb::kForwardAnswer, "ForwardAnswer", kTracePeers, "ballot", "slot", ""},
-    {Verb::kAskMemory, "AskMemory", kTracePeers, "ballot", "", ""},
-    {Verb::kTellMemory, "TellMemory", kTracePeers, "ballot", "", ""},
-    {Verb::kAskHead, "AskHead", kTracePeers, "ballot", "size", ""},
-    {Verb::kCosigned, "Cosigned", kTracePeers, "ballot", "size", ""},
-    {Verb::kKeptHead, "KeptHead", kTracePeers, "ballot", "", ""},
-    {Verb::kDecided, "decided", kTraceBlocks, "ballot", "slot", ""},
-    {Verb::kSynced, "synced", kTraceDisk, "promised", "tip", "us"},
-    {Verb::kMorePeers, "more", kTracePeers, "ballot", "", "events"},
-    {Verb::kMoreBlocks, "more", kTraceBlocks, "ballot", "", "events"},
-    {Verb::kMoreDisk, "more", kTraceDisk, "ballot", "", "events"},
-    {Verb::kMoreHeartbeats, "more", kTraceHeartbeats, "ballot", "", "events"},
-    {Verb::kTakeOver, "TakeOver", kTracePeers, "ballot", "tip", ""},
-    {Verb::kAskAges, "AskAges", kTracePeers, "ballot", "", ""},
-    {Verb::kTellAges, "TellAges", kTracePeers, "ballot", "", ""},
-    {Verb::kBase, "Base", kTraceBlocks, "ballot", "slot", ""},
-    {Verb::kFetchPart, "FetchPart", kTraceBlocks, "ballot", "slot", ""},
-    {Verb::kPart, "Part", kTraceBlocks, "ballot", "slot", "bytes"},
-    {Verb::kRequest, "request", kTraceReplay, "", "", ""},
-    {Verb::kReply, "reply", kTraceReplay, "", "", ""},
-    {Verb::kState, "state", kTraceReplay, "", "", ""},
-    {Verb::kUnchanged, "unchanged", kTraceReplay, "", "", ""},
-    {Verb::kGap, "gap", kTraceReplay, "", "", ""},
+constexpr std::array<TraceTypeInfo, static_cast<std::size_t>(Type::kLast) + 1> kTraceTypes = {{
+    {Type::kHeartbeat, "Heartbeat", kTraceHeartbeats, "promised", "tip", ""},
+    {Type::kPrepare, "Prepare", kTracePeers, "ballot", "", ""},
+    {Type::kPromise, "Promise", kTracePeers, "ballot", "tip", "blocks"},
+    {Type::kRefuse, "Refuse", kTracePeers, "promised", "", ""},
+    {Type::kAcceptSync, "AcceptSync", kTraceBlocks, "ballot", "tip", "blocks"},
+    {Type::kAccept, "Accept", kTraceBlocks, "ballot", "slot", "requests"},
+    {Type::kAccepted, "Accepted", kTraceBlocks, "ballot", "tip", ""},
+    {Type::kBehind, "Behind", kTraceBlocks, "ballot", "tip", ""},
+    {Type::kFetch, "Fetch", kTraceBlocks, "ballot", "slot", ""},
+    {Type::kBlocks, "Blocks", kTraceBlocks, "ballot", "slot", ""},
+    {Type::kProbe, "Probe", kTracePeers, "ballot", "", ""},
+    {Type::kProbeAck, "ProbeAck", kTracePeers, "ballot", "", ""},
+    {Type::kForwardWrite, "ForwardWrite", kTracePeers, "ballot", "", ""},
+    {Type::kForwardRead, "ForwardRead", kTracePeers, "ballot", "", ""},
+    {Type::kForwardAnswer, "ForwardAnswer", kTracePeers, "ballot", "slot", ""},
+    {Type::kAskMemory, "AskMemory", kTracePeers, "ballot", "", ""},
+    {Type::kTellMemory, "TellMemory", kTracePeers, "ballot", "", ""},
+    {Type::kAskHead, "AskHead", kTracePeers, "ballot", "size", ""},
+    {Type::kCosigned, "Cosigned", kTracePeers, "ballot", "size", ""},
+    {Type::kKeptHead, "KeptHead", kTracePeers, "ballot", "", ""},
+    {Type::kDecided, "decided", kTraceBlocks, "ballot", "slot", ""},
+    {Type::kSynced, "synced", kTraceDisk, "promised", "tip", "us"},
+    {Type::kMorePeers, "more", kTracePeers, "ballot", "", "events"},
+    {Type::kMoreBlocks, "more", kTraceBlocks, "ballot", "", "events"},
+    {Type::kMoreDisk, "more", kTraceDisk, "ballot", "", "events"},
+    {Type::kMoreHeartbeats, "more", kTraceHeartbeats, "ballot", "", "events"},
+    {Type::kTakeOver, "TakeOver", kTracePeers, "ballot", "tip", ""},
+    {Type::kAskAges, "AskAges", kTracePeers, "ballot", "", ""},
+    {Type::kTellAges, "TellAges", kTracePeers, "ballot", "", ""},
+    {Type::kBase, "Base", kTraceBlocks, "ballot", "slot", ""},
+    {Type::kFetchPart, "FetchPart", kTraceBlocks, "ballot", "slot", ""},
+    {Type::kPart, "Part", kTraceBlocks, "ballot", "slot", "bytes"},
+    {Type::kRequest, "request", kTraceReplay, "", "", ""},
+    {Type::kReply, "reply", kTraceReplay, "", "", ""},
+    {Type::kState, "state", kTraceReplay, "", "", ""},
+    {Type::kUnchanged, "unchanged", kTraceReplay, "", "", ""},
+    {Type::kGap, "gap", kTraceReplay, "", "", ""},
 }};
 
 bool IsRange(const TraceEvent& event) { return event.first != 0 && event.first != event.slot; }
 
-std::string Slots(const TraceEvent& event) {
+std::string FormatSlots(const TraceEvent& event) {
   return (IsRange(event) ? std::to_string(event.first) + " to " : "") + std::to_string(event.slot);
 }
 
 std::string DescribeDecided(const TraceEvent& event) {
-  const std::string decided = IsRange(event) ? "slots " + Slots(event) + " are decided"
-                                             : "slot " + Slots(event) + " is decided";
+  const std::string decided = IsRange(event) ? "slots " + FormatSlots(event) + " are decided"
+                                             : "slot " + FormatSlots(event) + " is decided";
   if (event.from != 0) {
     return decided + " (from node " + std::to_string(event.from) + ")";
   }
   std::vector<NodeId> voters;
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
-    if ((event.by >> node & 1U) != 0) {
+    if ((event.accepted_by >> node & 1U) != 0) {
       voters.push_back(node);
     }
   }
@@ -87,41 +87,44 @@ std::string DescribeSynced(const TraceEvent& event) {
          " ms, promised " + event.ballot.ToString() + ", tip " + std::to_string(event.slot);
 }
 
-std::string DescribeMessage(const TraceEvent& event, const TraceRow& row) {
-  std::string text(row.name);
-  const bool of_it = row.ballot == "ballot" && !event.ballot.IsNone();
-  text += of_it ? " " + event.ballot.ToString() : "";
+std::string DescribeMessage(const TraceEvent& event, const TraceTypeInfo& info) {
+  std::string text(info.name);
+  const bool is_own_ballot = info.ballot_label == "ballot" && !event.ballot.IsNone();
+  text += is_own_ballot ? " " + event.ballot.ToString() : "";
   text += event.to != 0 ? " -> " + std::to_string(event.to) : " <- " + std::to_string(event.from);
-  if (!of_it && !event.ballot.IsNone()) {
-    text += ", " + std::string(row.ballot) + " " + event.ballot.ToString();
+  if (!is_own_ballot && !event.ballot.IsNone()) {
+    text += ", " + std::string(info.ballot_label) + " " + event.ballot.ToString();
   }
   if (!event.accepted.IsNone()) {
     text += ", accepted " + event.accepted.ToString();
   }
-  if (!row.slot.empty() && event.slot != 0) {
-    text += ", " + std::string(row.slot) + (IsRange(event) ? "s " : " ") + Slots(event);
+  if (!info.slot_label.empty() && event.slot != 0) {
+    text +=
+        ", " + std::string(info.slot_label) + (IsRange(event) ? "s " : " ") + FormatSlots(event);
   }
-  if (!row.count.empty() && event.count != 0) {
-    const std::string_view what = row.count.substr(0, row.count.size() - (event.count == 1));
-    text += " (" + std::to_string(event.count) + " " + std::string(what) + ")";
+  if (!info.count_label.empty() && event.count != 0) {
+    const std::string_view unit =
+        info.count_label.substr(0, info.count_label.size() - (event.count == 1));
+    text += " (" + std::to_string(event.count) + " " + std::string(unit) + ")";
   }
   if (event.refusal != Refusal::kNone) {
     text += ", refused by " + std::string(Describe(event.refusal));
   }
-  return text + (event.cut ? ", lost: the link is cut" : "");
+  return text + (event.link_cut ? ", lost: the link is cut" : "");
 }
 
 }  // namespace
 
-Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words) {
+Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& args) {
   std::uint32_t kinds = 0;
-  for (const std::string& word : words) {
-    for (std::size_t begin = 0; begin <= word.size();) {
-      const std::size_t end = std::min(word.find(',', begin), word.size());
-      const std::string_view one = std::string_view(word).substr(begin, end - begin);
-      const auto* const kind = std::ranges::find(kKinds, one, &decltype(kKinds)::value_type::first);
-      if (kind == kKinds.end()) {
-        return Status::Usage("\"" + std::string(one) +
+  for (const std::string& arg : args) {
+    for (std::size_t begin = 0; begin <= arg.size();) {
+      const std::size_t end = std::min(arg.find(',', begin), arg.size());
+      const std::string_view name = std::string_view(arg).substr(begin, end - begin);
+      const auto* const kind =
+          std::ranges::find(kTraceKindNames, name, &decltype(kTraceKindNames)::value_type::first);
+      if (kind == kTraceKindNames.end()) {
+        return Status::Usage("\"" + std::string(name) +
                              "\" can't be traced: write peers, blocks, disk, heartbeats or all, "
                              "which is the first three");
       }
@@ -132,27 +135,27 @@ Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words) {
   return kinds == 0 ? kTraceAll : kinds;
 }
 
-const TraceRow& RowOf(TraceVerb verb) {
-  const TraceRow& row = kRows.at(static_cast<std::size_t>(verb));
-  CAIRN_CHECK(row.verb == verb, "the rows of the trace are in the order of its verbs");
-  return row;
+const TraceTypeInfo& GetTraceTypeInfo(TraceEventType type) {
+  const TraceTypeInfo& info = kTraceTypes.at(static_cast<std::size_t>(type));
+  CAIRN_CHECK(info.type == type, "the rows of the trace are in the order of its verbs");
+  return info;
 }
 
 std::string Describe(const TraceEvent& event) {
-  const TraceRow& row = RowOf(event.verb);
-  switch (event.verb) {
-    case Verb::kDecided:
+  const TraceTypeInfo& info = GetTraceTypeInfo(event.type);
+  switch (event.type) {
+    case Type::kDecided:
       return DescribeDecided(event);
-    case Verb::kSynced:
+    case Type::kSynced:
       return DescribeSynced(event);
-    case Verb::kMorePeers:
-    case Verb::kMoreBlocks:
-    case Verb::kMoreDisk:
-    case Verb::kMoreHeartbeats:
+    case Type::kMorePeers:
+    case Type::kMoreBlocks:
+    case Type::kMoreDisk:
+    case Type::kMoreHeartbeats:
       return "and " + std::to_string(event.count) + " more of " +
-             std::string(NameOfTraceKind(row.kind));
+             std::string(NameOfTraceKind(info.kind));
     default:
-      return row.kind == kTraceReplay ? std::string(row.name) : DescribeMessage(event, row);
+      return info.kind == kTraceReplay ? std::string(info.name) : DescribeMessage(event, info);
   }
 }
 
@@ -160,7 +163,7 @@ std::string_view Describe(Refusal refusal) {
   switch (refusal) {
     case Refusal::kNone:
       break;
-    case Refusal::kPromisedMore:
+    case Refusal::kPromisedHigher:
       return "R1: a higher ballot is promised";
     case Refusal::kNotPromised:
       return "R4: a higher ballot is promised";
@@ -179,8 +182,9 @@ std::string_view Describe(Refusal refusal) {
 }
 
 std::string_view NameOfTraceKind(std::uint32_t kind) {
-  const auto* const row = std::ranges::find(kKinds, kind, &decltype(kKinds)::value_type::second);
-  return row == kKinds.end() ? "all" : row->first;
+  const auto* const info =
+      std::ranges::find(kTraceKindNames, kind, &decltype(kTraceKindNames)::value_type::second);
+  return info == kTraceKindNames.end() ? "all" : info->first;
 }
 
 }  // namespace cairn::api

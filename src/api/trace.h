@@ -28,23 +28,23 @@ inline constexpr std::uint32_t kTraceAll = kTracePeers | kTraceBlocks | kTraceDi
 
 /// Parses "peers", "blocks", "disk", "heartbeats" and "all", as separate arguments or separated by
 /// commas. No arguments mean "all". Returns kUsage for an unknown name.
-[[nodiscard]] Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& words);
+[[nodiscard]] Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& args);
 
 /// Why a node refused a peer's message, with the rule that applies (core/paxos/rules.h).
 enum class Refusal : std::uint8_t {
   kNone,
-  kPromisedMore,  ///< R1
-  kNotPromised,   ///< R4
-  kBehind,        ///< R4
-  kDecided,       ///< R5
-  kNoVote,        ///< R7
-  kReplaced,      ///< R7
-  kOtherBallot,   ///< R9
+  kPromisedHigher,  ///< R1
+  kNotPromised,     ///< R4
+  kBehind,          ///< R4
+  kDecided,         ///< R5
+  kNoVote,          ///< R7
+  kReplaced,        ///< R7
+  kOtherBallot,     ///< R9
   kLast = kOtherBallot,
 };
 
 /// The messages between nodes and the events within a node. The numbers are part of the protocol.
-enum class TraceVerb : std::uint8_t {
+enum class TraceEventType : std::uint8_t {
   kHeartbeat,
   kPrepare,
   kPromise,
@@ -88,20 +88,20 @@ enum class TraceVerb : std::uint8_t {
   kLast = kGap,
 };
 
-struct TraceRow {
-  TraceVerb verb;
+struct TraceTypeInfo {
+  TraceEventType type;
   std::string_view name;
   std::uint32_t kind;
-  std::string_view ballot;  ///< Names TraceEvent::ballot: "ballot" or "promised".
-  std::string_view slot;    ///< Names TraceEvent::slot, such as "tip"; empty if unused.
-  std::string_view count;   ///< The unit of TraceEvent::count, such as "us"; empty if unused.
+  std::string_view ballot_label;  ///< Names TraceEvent::ballot: "ballot" or "promised".
+  std::string_view slot_label;    ///< Names TraceEvent::slot, such as "tip"; empty if unused.
+  std::string_view count_label;   ///< The unit of TraceEvent::count, such as "us"; empty if unused.
 };
 /// Requires: `type` is a valid enumerator.
-[[nodiscard]] const TraceRow& RowOf(TraceVerb verb);
+[[nodiscard]] const TraceTypeInfo& GetTraceTypeInfo(TraceEventType type);
 
 struct TraceEvent {
   Micros time = 0;  ///< The node's wall clock; never decreases between events.
-  TraceVerb verb = TraceVerb::kHeartbeat;
+  TraceEventType type = TraceEventType::kHeartbeat;
   NodeId to = 0;  ///< The receiver of a message that this node sent.
   /// The sender of a received message. kDecided: the reporting node, or 0 if decided here.
   NodeId from = 0;
@@ -110,9 +110,9 @@ struct TraceEvent {
   Slot first = 0;  ///< The start of a range that ends at `slot`, or 0. kSynced: the decided slot.
   Slot slot = 0;
   std::uint64_t count = 0;
-  std::uint32_t by = 0;  ///< kDecided: bit i is set if node i accepted the block.
+  std::uint32_t accepted_by = 0;  ///< kDecided: bit i is set if node i accepted the block.
   Refusal refusal = Refusal::kNone;
-  bool cut = false;         ///< The message was dropped, because the link is cut.
+  bool link_cut = false;    ///< The message was dropped, because the link is cut.
   std::string detail = {};  ///< A JSON object with further fields for kTraceReplay, or empty.
 };
 /// Limits TraceEvent::detail and TracePart::start.

@@ -59,21 +59,21 @@ Status CheckKeys(const Transaction& transaction) {
 }
 
 /// Collects the keys that any execution of a branch may write.
-class Writes {
+class WriteSet {
  public:
-  explicit Writes(bool with_deletes) : with_deletes_(with_deletes) {}
+  explicit WriteSet(bool include_deletes) : include_deletes_(include_deletes) {}
 
   /// Returns false if one execution may write a key twice.
   bool Add(const std::vector<TxnOperation>& operations) {
     for (const TxnOperation& operation : operations) {
       const auto* const del = std::get_if<TxnDelete>(&operation);
-      if (with_deletes_ && del != nullptr) {
+      if (include_deletes_ && del != nullptr) {
         deletes_.push_back(&del->keys);
       }
     }
     for (const TxnOperation& operation : operations) {
-      const auto* const within = std::get_if<Transaction>(&operation);
-      if (within != nullptr && !AddEither(*within)) {
+      const auto* const nested = std::get_if<Transaction>(&operation);
+      if (nested != nullptr && !AddNested(*nested)) {
         return false;
       }
     }
@@ -85,9 +85,9 @@ class Writes {
 
  private:
   /// Only one of the branches runs, so both may write the same key.
-  bool AddEither(const Transaction& transaction) {
-    Writes then(with_deletes_);
-    Writes otherwise(with_deletes_);
+  bool AddNested(const Transaction& transaction) {
+    WriteSet then(include_deletes_);
+    WriteSet otherwise(include_deletes_);
     if (!then.Add(transaction.then) || !otherwise.Add(transaction.otherwise)) {
       return false;
     }
@@ -95,8 +95,8 @@ class Writes {
     if (!std::ranges::all_of(then.puts_, [this](std::string_view key) { return AddPut(key); })) {
       return false;
     }
-    for (const Writes* each : {&then, &otherwise}) {
-      deletes_.insert(deletes_.end(), each->deletes_.begin(), each->deletes_.end());
+    for (const WriteSet* writes : {&then, &otherwise}) {
+      deletes_.insert(deletes_.end(), writes->deletes_.begin(), writes->deletes_.end());
     }
     return true;
   }
@@ -109,16 +109,17 @@ class Writes {
     return !is_deleted && puts_.insert(key).second;
   }
 
-  bool with_deletes_;
+  bool include_deletes_;
   std::set<std::string_view> puts_;
   std::vector<const KeySpan*> deletes_;
 };
 
-std::size_t CountOf(const std::vector<TxnOperation>& branch) {
+std::size_t CountOperations(const std::vector<TxnOperation>& branch) {
   std::size_t count = branch.size();
   for (const TxnOperation& operation : branch) {
-    if (const auto* const within = std::get_if<Transaction>(&operation)) {
-      count += within->compares.size() + CountOf(within->then) + CountOf(within->otherwise);
+    if (const auto* const nested = std::get_if<Transaction>(&operation)) {
+      count += nested->compares.size() + CountOperations(nested->then) +
+               CountOperations(nested->otherwise);
     }
   }
   return count;
@@ -126,30 +127,30 @@ std::size_t CountOf(const std::vector<TxnOperation>& branch) {
 
 // A read may copy a value of over 1 MiB, and a range may have kMaxTxnKeys values. These costs limit
 // a 1 MiB block to 128 reads, 16 ranges, or 8 puts that keep, and so rewrite, their value.
-constexpr std::size_t kOneKey = 8 * 1024;
-constexpr std::size_t kRange = 64 * 1024;
-constexpr std::size_t kKeptValue = 128 * 1024;
+constexpr std::size_t kKeyReadCost = 8 * 1024;
+constexpr std::size_t kRangeReadCost = 64 * 1024;
+constexpr std::size_t kKeepValueCost = 128 * 1024;
 
-std::size_t LoadOf(const KeySpan& keys) { return keys.to ? kRange : kOneKey; }
+std::size_t ApplyCost(const KeySpan& keys) { return keys.to ? kRangeReadCost : kKeyReadCost; }
 
-std::size_t LoadOf(const TxnOperation& operation) {
+std::size_t ApplyCost(const TxnOperation& operation) {
   if (const auto* const put = std::get_if<TxnPut>(&operation)) {
-    return put->keep_value ? kKeptValue : put->previous || put->keep_lease ? kOneKey : 0;
+    return put->keep_value ? kKeepValueCost : put->previous || put->keep_lease ? kKeyReadCost : 0;
   }
   if (const auto* const get = std::get_if<TxnGet>(&operation)) {
-    return LoadOf(get->keys);
+    return ApplyCost(get->keys);
   }
   const auto* const del = std::get_if<TxnDelete>(&operation);
-  return del != nullptr ? LoadOf(del->keys) : LoadOf(std::get<Transaction>(operation));
+  return del != nullptr ? ApplyCost(del->keys) : ApplyCost(std::get<Transaction>(operation));
 }
 
 }  // namespace
 
 bool AnyOperation(const Transaction& transaction,
-                  const std::function<bool(const TxnOperation& operation)>& is_true) {
-  const auto any = [&is_true](const TxnOperation& operation) {
-    const auto* const within = std::get_if<Transaction>(&operation);
-    return is_true(operation) || (within != nullptr && AnyOperation(*within, is_true));
+                  const std::function<bool(const TxnOperation& operation)>& predicate) {
+  const auto any = [&predicate](const TxnOperation& operation) {
+    const auto* const nested = std::get_if<Transaction>(&operation);
+    return predicate(operation) || (nested != nullptr && AnyOperation(*nested, predicate));
   };
   return std::ranges::any_of(transaction.then, any) ||
          std::ranges::any_of(transaction.otherwise, any);
@@ -169,38 +170,40 @@ bool IsReadOnly(const Transaction& transaction) {
   });
 }
 
-std::size_t CountOf(const Transaction& transaction) {
-  return std::max(
-      {transaction.compares.size(), CountOf(transaction.then), CountOf(transaction.otherwise)});
+std::size_t CountOperations(const Transaction& transaction) {
+  return std::max({transaction.compares.size(), CountOperations(transaction.then),
+                   CountOperations(transaction.otherwise)});
 }
 
-bool WritesTwice(const std::vector<TxnOperation>& branch, bool or_deletes) {
+bool HasDuplicateWrite(const std::vector<TxnOperation>& branch, bool include_deletes) {
   const bool is_one_operation =
       branch.size() == 1 && !std::holds_alternative<Transaction>(branch.front());
-  return !is_one_operation && !Writes(or_deletes).Add(branch);
+  return !is_one_operation && !WriteSet(include_deletes).Add(branch);
 }
 
 Status CheckTransaction(const Transaction& transaction) {
-  if (const std::size_t count = CountOf(transaction); count > kMaxTxnOperations) {
+  if (const std::size_t count = CountOperations(transaction); count > kMaxTxnOperations) {
     return Status::Usage("a transaction has " + std::to_string(count) +
                          " comparisons or operations in one list, the limit is " +
                          std::to_string(kMaxTxnOperations));
   }
   CAIRN_RETURN_IF_ERROR(CheckKeys(transaction));
-  return WritesTwice(transaction.then, false) || WritesTwice(transaction.otherwise, false)
+  return HasDuplicateWrite(transaction.then, false) ||
+                 HasDuplicateWrite(transaction.otherwise, false)
              ? Status::Usage("a transaction puts one key twice")
              : Status::Ok();
 }
 
-std::size_t LoadOf(const Transaction& transaction) {
+std::size_t ApplyCost(const Transaction& transaction) {
   std::size_t bytes = 0;
   for (const Compare& compare : transaction.compares) {
-    bytes += LoadOf(compare.keys);
+    bytes += ApplyCost(compare.keys);
   }
   const auto sum = [](const std::vector<TxnOperation>& branch) {
-    return std::accumulate(
-        branch.begin(), branch.end(), std::size_t{0},
-        [](std::size_t load, const TxnOperation& operation) { return load + LoadOf(operation); });
+    return std::accumulate(branch.begin(), branch.end(), std::size_t{0},
+                           [](std::size_t cost, const TxnOperation& operation) {
+                             return cost + ApplyCost(operation);
+                           });
   };
   return bytes + std::max(sum(transaction.then), sum(transaction.otherwise));  // Only one runs.
 }

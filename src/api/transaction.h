@@ -85,7 +85,7 @@ struct Transaction {
   std::vector<TxnOperation> otherwise = {};
   /// Set only if an older release wrote the transaction (transaction_format.h): a delete stops at
   /// the transaction's limits, even if earlier puts have grown its range beyond them.
-  bool cuts_deletes = false;
+  bool truncates_deletes = false;
 
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
@@ -108,8 +108,9 @@ struct TxnResult {
 };
 
 /// Returns true if `predicate` holds for any operation in either branch, including nested ones.
-[[nodiscard]] bool AnyOperation(const Transaction& transaction,
-                                const std::function<bool(const TxnOperation& operation)>& is_true);
+[[nodiscard]] bool AnyOperation(
+    const Transaction& transaction,
+    const std::function<bool(const TxnOperation& operation)>& predicate);
 
 /// Returns true for a get, and for a put or delete with `previous`.
 [[nodiscard]] bool ReturnsEntries(const TxnOperation& operation);
@@ -119,18 +120,18 @@ struct TxnResult {
 
 /// Returns the length of the longest list: the comparisons or a branch. The comparisons and
 /// operations of a nested transaction count as operations of its branch.
-[[nodiscard]] std::size_t CountOf(const Transaction& transaction);
+[[nodiscard]] std::size_t CountOperations(const Transaction& transaction);
 
 /// Returns true if an execution of the branch may put a key twice. With `include_deletes`, also
 /// returns true if it may put and delete a key, in the cases that etcd rejects.
-[[nodiscard]] bool WritesTwice(const std::vector<TxnOperation>& branch, bool or_deletes);
+[[nodiscard]] bool HasDuplicateWrite(const std::vector<TxnOperation>& branch, bool include_deletes);
 
 /// Returns kUsage if the transaction exceeds a limit (base/common/limits.h), has an empty key, or
 /// puts a key twice in one branch.
 [[nodiscard]] Status CheckTransaction(const Transaction& transaction);
 
 /// Estimates the cost of applying the transaction beyond its own size, in bytes of a block.
-[[nodiscard]] std::size_t LoadOf(const Transaction& transaction);
+[[nodiscard]] std::size_t ApplyCost(const Transaction& transaction);
 
 /// Returns a comparison that holds if the key has this value.
 [[nodiscard]] Compare ValueIs(std::string key, std::string value);

@@ -9,29 +9,29 @@
 namespace cairn::api {
 namespace {
 
-constexpr std::uint8_t kFirstVersion = 1;
-constexpr std::uint8_t kVersion = 2;
-constexpr std::uint8_t kGet = 1;
-constexpr std::uint8_t kPut = 2;
-constexpr std::uint8_t kDelete = 3;
-constexpr std::uint8_t kWithin = 4;
+constexpr std::uint8_t kMinTxnFormatVersion = 1;
+constexpr std::uint8_t kMaxTxnFormatVersion = 2;
+constexpr std::uint8_t kGetTag = 1;
+constexpr std::uint8_t kPutTag = 2;
+constexpr std::uint8_t kDeleteTag = 3;
+constexpr std::uint8_t kNestedTag = 4;
 constexpr std::uint8_t kFirstFlag = 1;
 constexpr std::uint8_t kSecondFlag = 2;
 constexpr std::uint8_t kThirdFlag = 4;
 /// Limits the comparisons and operations in all three lists together, including nested ones.
-constexpr std::size_t kMostElements = 3 * kMaxTxnOperations;
+constexpr std::size_t kMaxElements = 3 * kMaxTxnOperations;
 
-struct Parser : Reader {
-  std::size_t room = 0;  // How many more elements all lists together may have.
-  ValueForm form = nullptr;
-  bool wrong = false;
+struct TxnParser : Reader {
+  std::size_t elements_left = 0;  // How many more elements all lists together may have.
+  ValueMapper map_value = nullptr;
+  bool malformed = false;
 
-  std::string Value() { return form != nullptr ? form(String()) : std::string(String()); }
+  std::string Value() { return map_value != nullptr ? map_value(String()) : std::string(String()); }
 };
 
 Status Malformed() { return Status::Usage("the bytes of a transaction are malformed"); }
 
-std::uint8_t VersionOf(const Transaction& transaction) {
+std::uint8_t RequiredFormatVersion(const Transaction& transaction) {
   const auto puts_into = [&transaction](const KeySpan& range) {
     return AnyOperation(transaction, [&range](const TxnOperation& operation) {
       const auto* const put = std::get_if<TxnPut>(&operation);
@@ -43,7 +43,7 @@ std::uint8_t VersionOf(const Transaction& transaction) {
     const auto* const del = std::get_if<TxnDelete>(&operation);
     return del != nullptr && del->keys.to && puts_into(del->keys);
   };
-  return AnyOperation(transaction, may_grow) ? kVersion : kFirstVersion;
+  return AnyOperation(transaction, may_grow) ? kMaxTxnFormatVersion : kMinTxnFormatVersion;
 }
 
 void Put(const KeySpan& keys, Writer& w) {
@@ -53,19 +53,19 @@ void Put(const KeySpan& keys, Writer& w) {
   }
 }
 
-KeySpan TakeSpan(Parser& r) {
+KeySpan ParseSpan(TxnParser& r) {
   const std::uint8_t kind = r.U8();
   KeySpan keys{std::string(r.String()), {}};
   if (kind == 1) {
     keys.to = r.String();
   }
-  r.wrong = r.wrong || kind > 1;
+  r.malformed = r.malformed || kind > 1;
   return keys;
 }
 
-std::uint8_t TakeFlags(Parser& r, std::uint8_t known) {
+std::uint8_t ParseFlags(TxnParser& r, std::uint8_t known) {
   const std::uint8_t flags = r.U8();
-  r.wrong = r.wrong || (flags & ~known) != 0;
+  r.malformed = r.malformed || (flags & ~known) != 0;
   return flags;
 }
 
@@ -79,13 +79,14 @@ void Put(const Compare& compare, Writer& w) {
   }
 }
 
-Compare TakeCompare(Parser& r) {
+Compare ParseCompare(TxnParser& r) {
   Compare compare;
-  compare.keys = TakeSpan(r);
+  compare.keys = ParseSpan(r);
   const std::uint8_t field = r.U8();
   const std::uint8_t relation = r.U8();
-  r.wrong = r.wrong || field < 1 || field > static_cast<std::uint8_t>(Compare::Field::kLease) ||
-            relation < 1 || relation > static_cast<std::uint8_t>(Compare::Relation::kGreater);
+  r.malformed = r.malformed || field < 1 ||
+                field > static_cast<std::uint8_t>(Compare::Field::kLease) || relation < 1 ||
+                relation > static_cast<std::uint8_t>(Compare::Relation::kGreater);
   compare.field = static_cast<Compare::Field>(field);
   compare.relation = static_cast<Compare::Relation>(relation);
   if (compare.field == Compare::Field::kValue) {
@@ -96,39 +97,39 @@ Compare TakeCompare(Parser& r) {
   return compare;
 }
 
-std::uint8_t Flags(bool first, bool second = false, bool third = false) {
+std::uint8_t PackFlags(bool first, bool second = false, bool third = false) {
   return static_cast<std::uint8_t>((first ? kFirstFlag : 0) | (second ? kSecondFlag : 0) |
                                    (third ? kThirdFlag : 0));
 }
 
 void PutLists(const Transaction& transaction, Writer& w);
 
-struct PutOperation {
+struct OperationEncoder {
   Writer& w;
 
   void operator()(const TxnGet& get) const {
-    w.U8(kGet);
+    w.U8(kGetTag);
     Put(get.keys, w);
-    w.U64(get.limit).U8(Flags(get.keys_only, get.count_only, get.revision != 0));
+    w.U64(get.limit).U8(PackFlags(get.keys_only, get.count_only, get.revision != 0));
     if (get.revision != 0) {
       w.U64(get.revision);
     }
   }
   void operator()(const TxnPut& put) const {
-    w.U8(kPut).String(put.key).U64(put.lease);
-    w.U8(Flags(put.previous, put.keep_value, put.keep_lease));
+    w.U8(kPutTag).String(put.key).U64(put.lease);
+    w.U8(PackFlags(put.previous, put.keep_value, put.keep_lease));
     if (!put.keep_value) {
       w.String(put.value);
     }
   }
   void operator()(const TxnDelete& del) const {
-    w.U8(kDelete);
+    w.U8(kDeleteTag);
     Put(del.keys, w);
-    w.U8(Flags(del.previous));
+    w.U8(PackFlags(del.previous));
   }
-  void operator()(const Transaction& within) const {
-    w.U8(kWithin);
-    PutLists(within, w);
+  void operator()(const Transaction& nested) const {
+    w.U8(kNestedTag);
+    PutLists(nested, w);
   }
 };
 
@@ -140,64 +141,64 @@ void PutLists(const Transaction& transaction, Writer& w) {
   for (const auto* branch : {&transaction.then, &transaction.otherwise}) {
     w.U32(static_cast<std::uint32_t>(branch->size()));
     for (const TxnOperation& operation : *branch) {
-      std::visit(PutOperation{w}, operation);
+      std::visit(OperationEncoder{w}, operation);
     }
   }
 }
 
-Transaction TakeLists(Parser& r);
+Transaction ParseLists(TxnParser& r);
 
-TxnOperation TakeOperation(Parser& r) {
+TxnOperation ParseOperation(TxnParser& r) {
   switch (r.U8()) {
-    case kGet: {
-      TxnGet get{.keys = TakeSpan(r), .limit = r.U64()};
-      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
+    case kGetTag: {
+      TxnGet get{.keys = ParseSpan(r), .limit = r.U64()};
+      const std::uint8_t flags = ParseFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
       get.keys_only = (flags & kFirstFlag) != 0;
       get.count_only = (flags & kSecondFlag) != 0;
       if ((flags & kThirdFlag) != 0) {
         get.revision = r.U64();
-        r.wrong = r.wrong || get.revision == 0;
+        r.malformed = r.malformed || get.revision == 0;
       }
       return get;
     }
-    case kPut: {
+    case kPutTag: {
       TxnPut put{.key = std::string(r.String()), .lease = r.U64()};
-      const std::uint8_t flags = TakeFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
+      const std::uint8_t flags = ParseFlags(r, kFirstFlag | kSecondFlag | kThirdFlag);
       put.previous = (flags & kFirstFlag) != 0;
       put.keep_value = (flags & kSecondFlag) != 0;
       put.keep_lease = (flags & kThirdFlag) != 0;
       put.value = put.keep_value ? std::string() : r.Value();
-      r.wrong = r.wrong || (put.keep_lease && put.lease != 0);
+      r.malformed = r.malformed || (put.keep_lease && put.lease != 0);
       return put;
     }
-    case kDelete: {
-      TxnDelete del{.keys = TakeSpan(r)};
-      del.previous = TakeFlags(r, kFirstFlag) != 0;
+    case kDeleteTag: {
+      TxnDelete del{.keys = ParseSpan(r)};
+      del.previous = ParseFlags(r, kFirstFlag) != 0;
       return del;
     }
-    case kWithin:
-      return TakeLists(r);
+    case kNestedTag:
+      return ParseLists(r);
     default:
-      r.wrong = true;
+      r.malformed = true;
       return TxnGet{};
   }
 }
 
 /// Parses a list. The count is untrusted, so it is bounded, and the reader is checked at each step.
 template <typename Element>
-std::vector<Element> TakeList(Parser& r, Element (*take)(Parser&)) {
+std::vector<Element> ParseList(TxnParser& r, Element (*parse)(TxnParser&)) {
   std::vector<Element> list;
   const std::uint32_t count = r.U32();
-  r.wrong = r.wrong || count > r.room;
-  r.room -= std::min<std::size_t>(count, r.room);
-  for (std::uint32_t i = 0; i < count && r.ok() && !r.wrong; ++i) {
-    list.push_back(take(r));
+  r.malformed = r.malformed || count > r.elements_left;
+  r.elements_left -= std::min<std::size_t>(count, r.elements_left);
+  for (std::uint32_t i = 0; i < count && r.ok() && !r.malformed; ++i) {
+    list.push_back(parse(r));
   }
   return list;
 }
 
-Transaction TakeLists(Parser& r) {
-  return {TakeList(r, TakeCompare), TakeList(r, TakeOperation), TakeList(r, TakeOperation)};
+Transaction ParseLists(TxnParser& r) {
+  return {ParseList(r, ParseCompare), ParseList(r, ParseOperation), ParseList(r, ParseOperation)};
 }
 
 void Put(const Entry& entry, Writer& w) {
@@ -205,7 +206,7 @@ void Put(const Entry& entry, Writer& w) {
   w.U64(entry.version).U64(entry.lease);
 }
 
-Entry TakeEntry(Parser& r) {
+Entry ParseEntry(TxnParser& r) {
   Entry entry;
   entry.key = r.String();
   entry.value = r.String();
@@ -217,12 +218,12 @@ Entry TakeEntry(Parser& r) {
   return entry;
 }
 
-TxnPart TakePart(Parser& r) {
+TxnPart ParsePart(TxnParser& r) {
   TxnPart part;
   part.count = r.U64();
   part.more = r.U8() != 0;
-  r.room = r.left();  // Only the bytes limit the number of entries.
-  part.entries = TakeList(r, TakeEntry);
+  r.elements_left = r.left();  // Only the bytes limit the number of entries.
+  part.entries = ParseList(r, ParseEntry);
   return part;
 }
 
@@ -230,29 +231,30 @@ TxnPart TakePart(Parser& r) {
 
 std::string EncodeTransaction(const Transaction& transaction) {
   Writer w;
-  w.U8(transaction.cuts_deletes ? kFirstVersion : VersionOf(transaction));
+  w.U8(transaction.truncates_deletes ? kMinTxnFormatVersion : RequiredFormatVersion(transaction));
   PutLists(transaction, w);
   return w.Take();
 }
 
-Result<Transaction> DecodeUncheckedTransaction(std::string_view bytes, ValueForm form) {
-  Parser r{Reader(bytes), kMostElements, form};
+Result<Transaction> DecodeUncheckedTransaction(std::string_view bytes, ValueMapper map_value) {
+  TxnParser r{Reader(bytes), kMaxElements, map_value};
   const std::uint8_t version = r.U8();
-  if (r.ok() && (version < kFirstVersion || version > kVersion)) {
+  if (r.ok() && (version < kMinTxnFormatVersion || version > kMaxTxnFormatVersion)) {
     return Status::Usage("a transaction has format version " + std::to_string(version) +
-                         ", and this program reads up to version " + std::to_string(kVersion));
+                         ", and this program reads up to version " +
+                         std::to_string(kMaxTxnFormatVersion));
   }
-  Transaction transaction = TakeLists(r);
-  const std::uint8_t present = VersionOf(transaction);
-  if (r.wrong || !r.AtEnd() || version > present) {
+  Transaction transaction = ParseLists(r);
+  const std::uint8_t required = RequiredFormatVersion(transaction);
+  if (r.malformed || !r.AtEnd() || version > required) {
     return Malformed();
   }
-  transaction.cuts_deletes = version < present;
+  transaction.truncates_deletes = version < required;
   return transaction;
 }
 
-Result<Transaction> DecodeTransaction(std::string_view bytes, ValueForm form) {
-  Result<Transaction> transaction = DecodeUncheckedTransaction(bytes, form);
+Result<Transaction> DecodeTransaction(std::string_view bytes, ValueMapper map_value) {
+  Result<Transaction> transaction = DecodeUncheckedTransaction(bytes, map_value);
   Status status = transaction.ok() ? CheckTransaction(transaction.value()) : transaction.status();
   return status.ok() ? std::move(transaction) : std::move(status);
 }
@@ -270,11 +272,11 @@ std::string EncodeResult(const TxnResult& result) {
 }
 
 Result<TxnResult> DecodeResult(std::string_view bytes) {
-  Parser r{Reader(bytes), kMaxTxnOperations};
+  TxnParser r{Reader(bytes), kMaxTxnOperations};
   TxnResult result;
   result.succeeded = r.U8() != 0;
-  result.parts = TakeList(r, TakePart);
-  if (r.wrong || !r.AtEnd()) {
+  result.parts = ParseList(r, ParsePart);
+  if (r.malformed || !r.AtEnd()) {
     return Malformed();
   }
   return result;

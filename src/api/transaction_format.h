@@ -31,16 +31,16 @@
 namespace cairn::api {
 
 /// Maps the value of a put or comparison to what the decoded transaction holds in its place.
-using ValueForm = std::string (*)(std::string_view value);
+using ValueMapper = std::string (*)(std::string_view value);
 inline std::string OmitValue(std::string_view /*value*/) { return {}; }
 
 [[nodiscard]] std::string EncodeTransaction(const Transaction& transaction);
 /// Returns kUsage unless the bytes are exactly one transaction that passes CheckTransaction.
 [[nodiscard]] Result<Transaction> DecodeTransaction(std::string_view bytes,
-                                                    ValueForm form = nullptr);
+                                                    ValueMapper map_value = nullptr);
 /// Like DecodeTransaction without CheckTransaction, for a transaction that was applied before.
 [[nodiscard]] Result<Transaction> DecodeUncheckedTransaction(std::string_view bytes,
-                                                             ValueForm form = nullptr);
+                                                             ValueMapper map_value = nullptr);
 
 /// Returns the Answer::value of a transaction.
 [[nodiscard]] std::string EncodeResult(const TxnResult& result);

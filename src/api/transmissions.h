@@ -18,17 +18,17 @@ class Transmissions {
  public:
   explicit Transmissions(bool write) : write_(write) {}
 
-  void Sent() { ++open_; }
+  void RecordSent() { ++in_flight_; }
   /// Records an answer. Returns true if it settles the request, and false to retry. A write that
   /// settles with kUnknownOutcome was decided so by the log: the cluster has evicted the session.
-  bool Settles(const Answer& answer);
+  bool RecordAnswer(const Answer& answer);
 
   /// Returns true if the write may be applied, now or later.
-  [[nodiscard]] bool Doubtful() const { return write_ && (lost_ || open_ > 0); }
+  [[nodiscard]] bool IsInDoubt() const { return write_ && (lost_ || in_flight_ > 0); }
   /// Returns true if the write was refused and certainly not applied. A retry may put it in doubt.
-  [[nodiscard]] bool SurelyRefused() const { return write_ && refused_ && !Doubtful(); }
+  [[nodiscard]] bool IsCertainlyRefused() const { return write_ && refused_ && !IsInDoubt(); }
   /// Returns kUnknownOutcome if the write is in doubt, else kUnavailable.
-  [[nodiscard]] Code Unsettled() const;
+  [[nodiscard]] Code TimeoutCode() const;
 
  protected:
   [[nodiscard]] bool is_write() const { return write_; }
@@ -36,8 +36,8 @@ class Transmissions {
  private:
   bool write_;
   bool refused_ = false;
-  bool lost_ = false;     // A node lost track of a transmission.
-  std::size_t open_ = 0;  // Transmissions without an answer.
+  bool lost_ = false;          // A node lost track of a transmission.
+  std::size_t in_flight_ = 0;  // Transmissions without an answer.
 };
 
 }  // namespace cairn::api

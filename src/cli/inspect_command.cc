@@ -12,13 +12,13 @@
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/offline/inspect.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 #include "cli/render/render.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kInspectedRequests = 3;
+constexpr std::size_t kMaxRequestsShown = 3;
 
 struct InspectOptions {
   std::string directory;
@@ -27,7 +27,7 @@ struct InspectOptions {
   bool json = false;
 };
 
-std::string DiskHeading(const offline::DiskSummary& disk) {
+std::string FormatDiskHeading(const offline::DiskSummary& disk) {
   const auto name = [](const Ballot& ballot) {
     return ballot.IsNone() ? "none" : ballot.ToString();
   };
@@ -39,7 +39,7 @@ std::string DiskHeading(const offline::DiskSummary& disk) {
                     : "no ballot and no block can be read\n");
 }
 
-std::string SlotLines(Slot slot, const BlockPtr& block, const replica::LedgerHead& head) {
+std::string FormatSlotLines(Slot slot, const BlockPtr& block, const replica::LedgerHead& head) {
   std::string text = fmt::format("slot {:>{}}  {:8}  ", slot, std::to_string(head.tip).size(),
                                  slot <= head.decided ? "decided" : "accepted");
   if (block == nullptr) {
@@ -48,16 +48,16 @@ std::string SlotLines(Slot slot, const BlockPtr& block, const replica::LedgerHea
   text += fmt::format("{:.6} <- {:.6}  ", block->hash.Hex(), block->header.parent.Hex());
   const std::string indent(text.size(), ' ');
   const std::size_t count = block->requests.size();
-  for (std::size_t i = 0; i < std::min(count, kInspectedRequests); ++i) {
+  for (std::size_t i = 0; i < std::min(count, kMaxRequestsShown); ++i) {
     text += (i == 0 ? "" : indent) + BriefRequest(block->requests[i]) + "\n";
   }
-  if (count > kInspectedRequests) {
-    text += fmt::format("{}and {} more; --json lists all\n", indent, count - kInspectedRequests);
+  if (count > kMaxRequestsShown) {
+    text += fmt::format("{}and {} more; --json lists all\n", indent, count - kMaxRequestsShown);
   }
   return count == 0 ? text + "no request\n" : text;
 }
 
-std::string NextStartLine(const offline::DiskSummary& disk, const replica::LedgerHead& head) {
+std::string DescribeNextStart(const offline::DiskSummary& disk, const replica::LedgerHead& head) {
   const Slot saved = disk.applied.value_or(0);
   const Slot replayed = head.decided - std::max(saved, disk.base);
   std::string text = fmt::format(
@@ -77,20 +77,20 @@ std::string NextStartLine(const offline::DiskSummary& disk, const replica::Ledge
 int RunInspect(const InspectOptions& options, const Streams& streams) {
   Result<offline::Inspection> opened = offline::Inspection::Open(options.directory);
   if (!opened.ok()) {
-    return Refuse(streams, options.json, "inspect", opened.status());
+    return ReportError(streams, options.json, "inspect", opened.status());
   }
   offline::Inspection inspection = std::move(opened).value();
   const offline::DiskSummary& disk = inspection.summary();
   const replica::LedgerHead head = disk.head.value_or(replica::LedgerHead());
   // The range may not fit in memory, so each block is printed as soon as it is read.
   std::ostream& out = *streams.out;
-  std::string heading = options.json ? R"({"blocks":[)" : DiskHeading(disk);
+  std::string heading = options.json ? R"({"blocks":[)" : FormatDiskHeading(disk);
   const char* separator = "";
   const Status read =
       inspection.ReadBlocks(options.from, options.to, [&](Slot slot, const BlockPtr& block) {
         out << std::exchange(heading, "");
         if (!options.json) {
-          out << SlotLines(slot, block, head);
+          out << FormatSlotLines(slot, block, head);
         } else if (block != nullptr) {
           text::Json json = BlockJson(*block, {});
           json["decided"] = slot <= head.decided;
@@ -98,22 +98,22 @@ int RunInspect(const InspectOptions& options, const Streams& streams) {
         }
       });
   if (!read.ok()) {
-    return Refuse(streams, options.json && !heading.empty(), "inspect", read);
+    return ReportError(streams, options.json && !heading.empty(), "inspect", read);
   }
   out << heading;
   if (options.json) {
     out << "]," << text::Dump(offline::DiskSummaryJson(disk)).substr(1) << "\n";
   } else if (disk.problems.empty()) {
-    out << NextStartLine(disk, head);
+    out << DescribeNextStart(disk, head);
   } else {
     for (const std::string& problem : disk.problems) {
       *streams.err << "cairn inspect: " << Printable(problem, problem.size()) << "\n";
     }
     *streams.err << "cairn inspect: the directory is damaged; `cairn verify "
-                 << Printable(offline::ShellWord(options.directory), std::string::npos)
+                 << Printable(offline::ShellQuote(options.directory), std::string::npos)
                  << "` checks all of it\n";
   }
-  return Written(streams, disk.problems.empty() ? Code::kOk : Code::kIntegrity);
+  return FinishOutput(streams, disk.problems.empty() ? Code::kOk : Code::kIntegrity);
 }
 
 }  // namespace

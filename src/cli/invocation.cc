@@ -7,33 +7,33 @@
 
 namespace cairn::cli {
 
-Result<std::string> ReadInput(const Invocation& verb, const std::string& what) {
+Result<std::string> ReadInput(const Invocation& command, const std::string& description) {
   // One extra byte is enough to detect an input that is too long.
-  Result<std::string> value = verb.streams.read(kMaxValueBytes + 1);
+  Result<std::string> value = command.streams.read(kMaxValueBytes + 1);
   if (!value.ok()) {
-    return Status::Other("can't read " + what + " from standard input: " +
+    return Status::Other("can't read " + description + " from standard input: " +
                          value.status().message() + "; nothing was sent");
   }
   return value->size() <= kMaxValueBytes
              ? std::move(value)
-             : Status::Usage(what + " on standard input has more than " +
+             : Status::Usage(description + " on standard input has more than " +
                              std::to_string(kMaxValueBytes) +
                              " bytes (1,552 KiB), the limit; nothing was sent");
 }
 
-int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
-           const std::string& note) {
-  if (verb.json) {
-    *verb.streams.out << text::Dump(OperationJson(asked, result, false)) << "\n";
+int ReportResult(const Invocation& command, const Asked& request,
+                 const client::OperationResult& result, const std::string& note) {
+  if (command.json) {
+    *command.streams.out << text::Dump(OperationJson(request, result, false)) << "\n";
   } else if (!result.ok()) {
-    *verb.streams.err << "cairn " << asked.op << ": " << result.message << "\n";
+    *command.streams.err << "cairn " << request.op << ": " << result.message << "\n";
   } else if (!note.empty()) {
-    *verb.streams.err << note << "\n";
+    *command.streams.err << note << "\n";
   }
-  return Written(verb.streams, result.code);
+  return FinishOutput(command.streams, result.code);
 }
 
-int AfterWrite(const Streams& streams, bool applied, int exit_code) {
+int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code) {
   if (!applied || exit_code == 0) {
     return exit_code;
   }
@@ -41,18 +41,19 @@ int AfterWrite(const Streams& streams, bool applied, int exit_code) {
   return kExitApplied;
 }
 
-int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome) {
-  if (verb.json) {
+int ReportAdminOutcome(const Invocation& command, const std::string& name,
+                       const CommandOutcome& outcome) {
+  if (command.json) {
     text::Json json = OperationJson({name, {}, {}}, outcome.result, false);
-    json.update(outcome.more);
-    *verb.streams.out << text::Dump(json) << "\n";
+    json.update(outcome.json_fields);
+    *command.streams.out << text::Dump(json) << "\n";
   } else {
-    *verb.streams.out << outcome.text;
+    *command.streams.out << outcome.text;
   }
-  if (!verb.json && !outcome.result.ok()) {
-    *verb.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
+  if (!command.json && !outcome.result.ok()) {
+    *command.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
   }
-  const int code = Written(verb.streams, outcome.result.code);
+  const int code = FinishOutput(command.streams, outcome.result.code);
   return outcome.is_partial ? kExitApplied : code;
 }
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cli/admin/order_outcome.h"
+#include "cli/admin/command_outcome.h"
 #include "cli/render/render.h"
 #include "cli/streams.h"
 #include "client/client.h"
@@ -19,18 +19,20 @@ struct Invocation {
 
 /// Reads standard input to its end; `description` names it in errors. Fails if the input can't be
 /// read or exceeds kMaxValueBytes. The caller must then send nothing.
-[[nodiscard]] Result<std::string> ReadInput(const Invocation& verb, const std::string& what);
+[[nodiscard]] Result<std::string> ReadInput(const Invocation& command,
+                                            const std::string& description);
 /// Prints the result as JSON, or else the error or, on success, `note`. Returns the exit code.
-int Finish(const Invocation& verb, const Asked& asked, const client::OperationResult& result,
-           const std::string& note);
+int ReportResult(const Invocation& command, const Asked& request,
+                 const client::OperationResult& result, const std::string& note);
 /// Prints the outcome as JSON, or else its text and its error. Returns the exit code.
-int FinishOrder(const Invocation& verb, const std::string& name, const OrderOutcome& outcome);
+int ReportAdminOutcome(const Invocation& command, const std::string& name,
+                       const CommandOutcome& outcome);
 /// Returns the exit code of a command that writes. If the write was `applied` but the command
 /// failed, warns against a retry and returns kExitApplied, so that no script writes twice.
-[[nodiscard]] int AfterWrite(const Streams& streams, bool applied, int exit_code);
+[[nodiscard]] int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code);
 /// Prints why the command `op` can't be executed. Returns the exit code.
-inline int Reject(const Invocation& verb, const std::string& op, const Status& why) {
-  return Refuse(verb.streams, verb.json, op, why);
+inline int Reject(const Invocation& command, const std::string& op, const Status& error) {
+  return ReportError(command.streams, command.json, op, error);
 }
 
 }  // namespace cairn::cli

@@ -26,7 +26,7 @@
 #include "cli/admin/init.h"
 #include "cli/admin/keys.h"
 #include "cli/admin/restore.h"
-#include "cli/commands.h"
+#include "cli/client_commands.h"
 #include "cli/dev/dev_commands.h"
 #include "cli/help/help.h"
 #include "cli/inspect_command.h"
@@ -40,7 +40,7 @@
 #include "cli/verify_command.h"
 #include "core/chain/block_format.h"
 #include "net/codec/wire.h"
-#include "node/start/needs.h"
+#include "node/start/resource_checks.h"
 
 namespace {
 
@@ -85,7 +85,7 @@ void ReportLackOfMemory() {
 #endif
 }
 
-void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code) {
+void AddServer(CLI::App* app, cairn::cli::ServerArgs* command, int* exit_code) {
   CLI::App* server = app->add_subcommand("server", "Run one node of a cluster");
   server->add_option("ID", command->id, "The node's id in the cluster file")->required();
   server->add_option("--config", command->config, "The cluster file")
@@ -150,11 +150,11 @@ void AddServer(CLI::App* app, cairn::cli::ServerCommand* command, int* exit_code
 
 /// For the verbs of stopped directories: output that can't be written is an error.
 int Said(int exit_code) {
-  return exit_code == 0 ? cairn::cli::Written(cairn::cli::RealStreams(), cairn::Code::kOk)
+  return exit_code == 0 ? cairn::cli::FinishOutput(cairn::cli::RealStreams(), cairn::Code::kOk)
                         : exit_code;
 }
 
-void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exit_code) {
+void AddRecover(CLI::App* app, cairn::offline::RecoverOptions* command, int* exit_code) {
   CLI::App* recover = app->add_subcommand(
       "recover",
       "Rebuild a cluster that has lost a majority of its disks, from the data of stopped nodes");
@@ -192,7 +192,7 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverCommand* command, int* exi
 std::string Version() {
   return "cairn: protocol version " + std::to_string(cairn::net::kWireVersion) +
          ", block format version " + std::to_string(cairn::chain::kBlockVersion) + ", " +
-         cairn::cli::ReleaseWords();
+         cairn::cli::ReleaseDescription();
 }
 
 /// Ends the process if it lacks what the command needs. Call this before anything is opened.
@@ -201,7 +201,7 @@ void CheckNeeds(const std::string& command) {
     return;
   }
   const cairn::Status status = cairn::start::CheckLimits(
-      command == "server" ? cairn::start::NeedsOfServer() : cairn::start::NeedsOfTool());
+      command == "server" ? cairn::start::ServerNeeds() : cairn::start::ToolNeeds());
   if (!status.ok()) {
     std::cerr << "cairn: " << status.message() << std::endl;
     ::_exit(cairn::ExitCode(status.code()));
@@ -211,7 +211,7 @@ void CheckNeeds(const std::string& command) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  cairn::system::HoldStandardDescriptors();
+  cairn::system::ReserveStandardDescriptors();
   ReportLackOfMemory();
   IgnoreHostModules();
   cairn::keys::InitSodium();
@@ -225,8 +225,8 @@ int main(int argc, char** argv) {
       "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied, 8 applied, but a "
       "later step failed.");
   int exit_code = 0;
-  cairn::cli::ServerCommand server;
-  cairn::offline::RecoverCommand recover;
+  cairn::cli::ServerArgs server;
+  cairn::offline::RecoverOptions recover;
   cairn::cli::GlobalOptions global;
   AddServer(&app, &server, &exit_code);
   cairn::cli::AddInit(&app, &exit_code, cairn::cli::RealStreams());

@@ -9,11 +9,11 @@
 #include "base/common/printable.h"
 #include "base/system/home.h"
 #include "base/text/duration.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
-#include "cli/help/verb_doc.h"
-#include "cli/help/verb_table.h"
+#include "cli/help/command_doc.h"
+#include "cli/help/command_table.h"
 #include "cli/usage.h"
 
 namespace cairn::cli {
@@ -27,7 +27,7 @@ bool AnyCommand(const CLI::App& app, const std::function<bool(const CLI::App&)>&
 }
 
 /// Returns true if `next` is the value of the option `name`, which may be a flag in some commands.
-bool IsValueOf(const CLI::App& parent, const std::string& name, const std::string& next) {
+bool IsOptionValue(const CLI::App& parent, const std::string& name, const std::string& next) {
   const auto has_option = [&](bool with_value) {
     return AnyCommand(parent, [&](const CLI::App& command) {
       const CLI::Option* const option = command.get_option_no_throw(name);
@@ -39,11 +39,12 @@ bool IsValueOf(const CLI::App& parent, const std::string& name, const std::strin
 
 /// Moves leading options after the command. An unknown word in the command's position counts as the
 /// command. CLI11's `fallthrough` would accept such options even for commands that ignore them.
-std::vector<std::string> CommandFirst(const CLI::App& app, const std::vector<std::string>& words) {
+std::vector<std::string> MoveOptionsAfterCommand(const CLI::App& app,
+                                                 const std::vector<std::string>& args) {
   std::vector<std::string> ordered;
   std::vector<std::string> options;
-  auto word = words.begin();
-  for (const CLI::App* command = &app; word != words.end() && command != nullptr;) {
+  auto word = args.begin();
+  for (const CLI::App* command = &app; word != args.end() && command != nullptr;) {
     if (*word == "--version" && command == &app) {
       return {*word};
     }
@@ -53,7 +54,7 @@ std::vector<std::string> CommandFirst(const CLI::App& app, const std::vector<std
     }
     if (word->starts_with('-')) {
       options.push_back(*word++);
-      if (word != words.end() && IsValueOf(*command, options.back(), *word)) {
+      if (word != args.end() && IsOptionValue(*command, options.back(), *word)) {
         options.push_back(*word++);
       }
     } else {
@@ -62,7 +63,7 @@ std::vector<std::string> CommandFirst(const CLI::App& app, const std::vector<std
     }
   }
   ordered.insert(ordered.end(), options.begin(), options.end());
-  ordered.insert(ordered.end(), word, words.end());
+  ordered.insert(ordered.end(), word, args.end());
   return ordered;
 }
 
@@ -83,17 +84,19 @@ std::string DurationToSeconds(std::string& word) {
 
 /// Returns a check that warns if a path does not exist and looks like a command: the name or a
 /// synonym of any command, or a typo of a subcommand of `command`.
-CLI::Validator WarnOfCommandAsPath(const CLI::App* app, const CLI::App* command,
-                                   const std::string& name, std::ostream* err) {
+CLI::Validator WarnIfPathLooksLikeCommand(const CLI::App* app, const CLI::App* command,
+                                          const std::string& name, std::ostream* err) {
   const auto warn = [=](const std::string& word) {
     const auto is_typo_of = [&word](const CLI::App* inner) {
       return word.size() > 3 && text::EditDistance(word, inner->get_name()) <= 1;
     };
-    const auto has_it = [&word](const CLI::App& any) { return FindCommand(any, word) != nullptr; };
+    const auto has_subcommand = [&word](const CLI::App& parent) {
+      return FindCommand(parent, word) != nullptr;
+    };
     std::error_code error;
     if (word.find_first_of("/.") == std::string::npos && !std::filesystem::exists(word, error) &&
-        (AnyCommand(*app, has_it) || !command->get_subcommands(is_typo_of).empty() ||
-         std::ranges::count(VerbSynonyms(), word, &VerbSynonym::word) > 0)) {
+        (AnyCommand(*app, has_subcommand) || !command->get_subcommands(is_typo_of).empty() ||
+         std::ranges::count(CommandSynonyms(), word, &CommandSynonym::word) > 0)) {
       *err << "cairn" << name << ": warning: " << text::Quote(word)
            << " is not a subcommand, so it is taken as a path. See `cairn help" << name
            << "`, or begin the path with ./\n";
@@ -105,19 +108,19 @@ CLI::Validator WarnOfCommandAsPath(const CLI::App* app, const CLI::App* command,
 
 /// Adds the rules for paths and times to `command` and its subcommands. Also makes the parser
 /// reject the contents of a key file in any argument but data, because messages would echo it.
-void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& name,
-                     std::ostream* err) {
+void AddTypeRules(const CLI::App* app, CLI::App* command, const std::string& name,
+                  std::ostream* err) {
   const auto expand = [](std::string& path) {
-    const Result<std::string> meant = system::ExpandHome(path);
-    if (meant.ok()) {
-      path = meant.value();
+    const Result<std::string> expanded = system::ExpandHome(path);
+    if (expanded.ok()) {
+      path = expanded.value();
     }
-    return meant.status().message();
+    return expanded.status().message();
   };
-  const auto refuse = [](const std::string& word) {
+  const auto reject_secret = [](const std::string& word) {
     return HasKeyContent(word) ? kMisplacedSecret : "";
   };
-  constexpr std::string_view kData[] = {"KEY", "VALUE", "OLD", "NEW", "COMMAND"};
+  constexpr std::string_view kDataArguments[] = {"KEY", "VALUE", "OLD", "NEW", "COMMAND"};
   for (CLI::Option* option : command->get_options()) {
     const OptionDoc doc = DescribeOption(*option);
     const bool is_path =
@@ -129,15 +132,16 @@ void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& 
       option->transform(CLI::Validator(expand, ""));
     }
     if (is_path && !option->nonpositional()) {
-      option->check(WarnOfCommandAsPath(app, command, name, err));
+      option->check(WarnIfPathLooksLikeCommand(app, command, name, err));
     }
     // --key is exempt: LoadKeyFile checks it, and a cluster without keys ignores it.
-    if (option->get_name() != "--key" && (is_path || std::ranges::count(kData, doc.value) == 0)) {
-      option->transform(CLI::Validator(refuse, ""));
+    if (option->get_name() != "--key" &&
+        (is_path || std::ranges::count(kDataArguments, doc.value) == 0)) {
+      option->transform(CLI::Validator(reject_secret, ""));
     }
   }
   for (CLI::App* inner : command->get_subcommands([](CLI::App*) { return true; })) {
-    AddRulesOfTypes(app, inner, name + " " + inner->get_name(), err);
+    AddTypeRules(app, inner, name + " " + inner->get_name(), err);
   }
 }
 
@@ -145,12 +149,12 @@ void AddRulesOfTypes(const CLI::App* app, CLI::App* command, const std::string& 
 
 void ParseAndRun(CLI::App* app, const std::vector<std::string>& typed, const Streams& streams,
                  int* exit_code) {
-  AddRulesOfTypes(app, app, "", streams.err);
-  const std::vector<std::string> words = CommandFirst(*app, typed);
+  AddTypeRules(app, app, "", streams.err);
+  const std::vector<std::string> args = MoveOptionsAfterCommand(*app, typed);
   try {
-    app->parse(std::vector<std::string>(words.rbegin(), words.rend()));
+    app->parse(std::vector<std::string>(args.rbegin(), args.rend()));
   } catch (const CLI::ParseError& error) {
-    *exit_code = ReportParseError(*app, error, typed, words, streams);
+    *exit_code = ReportParseError(*app, error, typed, args, streams);
   }
 }
 

@@ -14,20 +14,20 @@
 #include "base/text/text.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/render.h"
-#include "client/link/acquaintance.h"
+#include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/own_key.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr double kLongestTimeout = 86'400;
+constexpr double kMaxTimeoutSeconds = 86'400;
 
 }  // namespace
 
 // The parser must not read CAIRN_TIMEOUT: other commands share --timeout, and through them the
 // variable would override the flag of the command that runs.
-Result<Micros> TimeoutOf(const GlobalOptions& global) {
+Result<Micros> ResolveTimeout(const GlobalOptions& global) {
   double seconds = global.timeout.value_or(5);
   const char* variable = std::getenv("CAIRN_TIMEOUT");
   const char* name = "--timeout";
@@ -39,7 +39,7 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
       seconds = 0;
     }
   }
-  if (!(seconds > 0) || seconds > kLongestTimeout) {
+  if (!(seconds > 0) || seconds > kMaxTimeoutSeconds) {
     return Status::Usage(std::string(name) +
                          " is not a valid timeout; write seconds or a duration such as 5s, more "
                          "than 0 and up to 24h");
@@ -47,8 +47,8 @@ Result<Micros> TimeoutOf(const GlobalOptions& global) {
   return std::max<Micros>(1, static_cast<Micros>(seconds * 1e6));
 }
 
-Result<config::Cluster> ClusterOf(const GlobalOptions& global) {
-  const Result<std::string> path = config::FindClusterFileToAsk(global.config);
+Result<config::Cluster> LoadClientCluster(const GlobalOptions& global) {
+  const Result<std::string> path = config::FindClusterFileForClient(global.config);
   CAIRN_RETURN_IF_ERROR(path.status());
   Result<config::Cluster> cluster = config::LoadCluster(path.value());
   return cluster.ok() ? config::WithClientKey(std::move(cluster).value(), global.key)
@@ -56,12 +56,12 @@ Result<config::Cluster> ClusterOf(const GlobalOptions& global) {
 }
 
 Streams RealStreams() {
-  return {[](std::size_t most) { return system::ReadAll(STDIN_FILENO, most); },
+  return {[](std::size_t max_bytes) { return system::ReadAll(STDIN_FILENO, max_bytes); },
           &std::cout,
           &std::cerr,
-          client::RememberingEnvironment,
+          client::PersistentEnvironment,
           ::isatty(STDOUT_FILENO) == 1,
-          [](std::size_t most) { return system::ReadSome(STDIN_FILENO, most); },
+          [](std::size_t max_bytes) { return system::ReadSome(STDIN_FILENO, max_bytes); },
           nullptr,
           [](Micros timeout) {
             pollfd input{STDIN_FILENO, POLLIN, 0};
@@ -69,27 +69,30 @@ Streams RealStreams() {
           }};
 }
 
-std::string ShownValue(const Streams& streams, const std::string& value) {
+std::string FormatValueForOutput(const Streams& streams, const std::string& value) {
   return ShownValue(streams.to_terminal, value);
 }
 
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* global) {
-  verb->add_option(
+void AddGlobalOptions(CLI::App* command, GlobalOptions* global) {
+  command
+      ->add_option(
           "--config", global->config,
           "the cluster file (default: $CAIRN_CONFIG, else ./cluster.toml, a running `cairn dev` "
           "or /etc/cairn/cluster.toml; data/cluster.toml in a clone)")
       ->type_name("FILE");
-  verb->add_option("--key", global->key,
+  command
+      ->add_option("--key", global->key,
                    "this client's key file, if the cluster has keys (default: $CAIRN_KEY, else "
                    "keys/client.key beside the cluster file)")
       ->type_name("FILE");
-  verb->add_option("--timeout", global->timeout,
+  command
+      ->add_option("--timeout", global->timeout,
                    "how long to wait for an answer (default: $CAIRN_TIMEOUT, else 5s)")
       ->type_name("TIME");
-  verb->add_flag("--json", global->json, "print JSON");
+  command->add_flag("--json", global->json, "print JSON");
 }
 
-int Written(const Streams& streams, Code code) {
+int FinishOutput(const Streams& streams, Code code) {
   streams.out->flush();
   if (!*streams.out) {
     *streams.err
@@ -99,9 +102,10 @@ int Written(const Streams& streams, Code code) {
   return ExitCode(code);
 }
 
-int Refuse(const Streams& streams, bool json, const std::string& op, const Status& status) {
+int ReportError(const Streams& streams, bool json, const std::string& op, const Status& status) {
   if (json) {
-    *streams.out << text::Dump(OperationJson({op, {}, {}}, client::ResultOf(status), false))
+    *streams.out << text::Dump(
+                        OperationJson({op, {}, {}}, client::ToOperationResult(status), false))
                  << "\n";
     streams.out->flush();
   } else {

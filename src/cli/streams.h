@@ -27,39 +27,39 @@ struct GlobalOptions {
 /// A command's input and output, and its way to the cluster. Tests substitute their own.
 struct Streams {
   /// Reads standard input to its end, but at most `max_bytes`.
-  std::function<Result<std::string>(std::size_t most)> read;
+  std::function<Result<std::string>(std::size_t max_bytes)> read;
   std::ostream* out;
   std::ostream* err;
   std::function<client::Environment(const config::Cluster& cluster)> environment;
   bool to_terminal = false;  ///< `out` is a terminal, which would interpret control characters.
   /// Like `read`, but returns as soon as the input pauses. Returns "" only at the end of the input.
-  std::function<Result<std::string>(std::size_t most)> read_some = read;
+  std::function<Result<std::string>(std::size_t max_bytes)> read_some = read;
   /// The client of the console in which the command was typed, or null outside a console. A command
   /// in a console must not handle signals, and has no standard input.
-  client::Client* console = nullptr;
+  client::Client* console_client = nullptr;
   /// Waits until `read_some` would not block. Returns false on timeout.
   std::function<bool(Micros timeout)> await_input = [](Micros /*timeout*/) { return true; };
 };
 [[nodiscard]] Streams RealStreams();
 
 /// Returns `value`, quoted if it has control characters and the output is a terminal.
-[[nodiscard]] std::string ShownValue(const Streams& streams, const std::string& value);
+[[nodiscard]] std::string FormatValueForOutput(const Streams& streams, const std::string& value);
 
 /// Returns --timeout, else $CAIRN_TIMEOUT, else 5 s. Returns kUsage if the value is invalid.
-[[nodiscard]] Result<Micros> TimeoutOf(const GlobalOptions& global);
+[[nodiscard]] Result<Micros> ResolveTimeout(const GlobalOptions& global);
 
 /// Loads the cluster file that --config names or the search finds, and this client's key if the
 /// cluster has keys.
-[[nodiscard]] Result<config::Cluster> ClusterOf(const GlobalOptions& global);
+[[nodiscard]] Result<config::Cluster> LoadClientCluster(const GlobalOptions& global);
 
 /// Adds --config, --key, --timeout and --json. `global` must stay valid until parsing ends.
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* global);
+void AddGlobalOptions(CLI::App* command, GlobalOptions* global);
 
 /// Flushes the output and returns the exit code for `code`. If the output can't be written, reports
 /// that and returns 1.
-[[nodiscard]] int Written(const Streams& streams, Code code);
+[[nodiscard]] int FinishOutput(const Streams& streams, Code code);
 
 /// Prints an error of the command `op`, which is empty if unknown. Returns the exit code.
-int Refuse(const Streams& streams, bool json, const std::string& op, const Status& status);
+int ReportError(const Streams& streams, bool json, const std::string& op, const Status& status);
 
 }  // namespace cairn::cli

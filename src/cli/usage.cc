@@ -6,53 +6,53 @@
 #include <string_view>
 
 #include "base/common/printable.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
+#include "cli/help/command_table.h"
 #include "cli/help/help_text.h"
-#include "cli/help/verb_table.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kMostParserMessageBytes = 400;
+constexpr std::size_t kMaxParserMessageBytes = 400;
 
 /// Returns the command that the leading words name, and the word after them, which may be null.
-std::pair<const VerbDoc*, const std::string*> LeadingCommand(
-    const VerbDoc& program, const std::vector<std::string>& words) {
-  const VerbDoc* verb = &program;
-  for (const std::string& word : words) {
-    if (verb->FindVerb(word) == nullptr) {
-      return {verb, &word};
+std::pair<const CommandDoc*, const std::string*> LeadingCommand(
+    const CommandDoc& root, const std::vector<std::string>& args) {
+  const CommandDoc* doc = &root;
+  for (const std::string& word : args) {
+    if (doc->FindSubcommand(word) == nullptr) {
+      return {doc, &word};
     }
-    verb = verb->FindVerb(word);
+    doc = doc->FindSubcommand(word);
   }
-  return {verb, nullptr};
+  return {doc, nullptr};
 }
 
-std::vector<std::string> VerbNames(const VerbDoc& parent) {
+std::vector<std::string> SubcommandNames(const CommandDoc& parent) {
   std::vector<std::string> names;
-  names.reserve(parent.verbs.size());
-  for (const VerbDoc& verb : parent.verbs) {
-    names.push_back(verb.name);
+  names.reserve(parent.subcommands.size());
+  for (const CommandDoc& doc : parent.subcommands) {
+    names.push_back(doc.name);
   }
   return names;
 }
 
 /// Returns the command below `parent` that `word` may mean, such as "del" or "fault pause", or "".
-std::string VerbMeant(const VerbDoc& parent, const std::string& word) {
+std::string SuggestCommand(const CommandDoc& parent, const std::string& word) {
   const std::string prefix = parent.Path().empty() ? "" : parent.Path() + " ";
-  for (const VerbSynonym& synonym : VerbSynonyms()) {
-    if (synonym.word == word && synonym.verb.starts_with(prefix)) {
-      return std::string(synonym.verb.substr(prefix.size()));
+  for (const CommandSynonym& synonym : CommandSynonyms()) {
+    if (synonym.word == word && synonym.command.starts_with(prefix)) {
+      return std::string(synonym.command.substr(prefix.size()));
     }
   }
-  for (const VerbDoc& verb : parent.verbs) {
-    if (verb.FindVerb(word) != nullptr) {
-      return verb.name + " " + word;
+  for (const CommandDoc& doc : parent.subcommands) {
+    if (doc.FindSubcommand(word) != nullptr) {
+      return doc.name + " " + word;
     }
   }
-  return text::Nearest(word, VerbNames(parent));
+  return text::Nearest(word, SubcommandNames(parent));
 }
 
 /// Returns the option whose values the parser rejected, or null. The parser visits the options in
@@ -72,10 +72,10 @@ const CLI::Option* RejectedOption(const CLI::App& app) {
 }
 
 /// Returns a clause such as "KEY and VALUE are missing", or an empty string.
-std::string MissingWords(const CLI::App& command, const VerbDoc& verb) {
-  if (verb.needs_verb) {
+std::string DescribeMissingArgs(const CLI::App& command, const CommandDoc& doc) {
+  if (doc.needs_subcommand) {
     return "a command is missing" +
-           (verb.Path().empty() ? "" : ": " + text::JoinWords(VerbNames(verb), "or"));
+           (doc.Path().empty() ? "" : ": " + text::JoinWords(SubcommandNames(doc), "or"));
   }
   std::vector<std::string> missing;
   for (const CLI::Option* option : command.get_options()) {
@@ -89,48 +89,48 @@ std::string MissingWords(const CLI::App& command, const VerbDoc& verb) {
 }
 
 /// Explains extra or missing arguments. CLI11 would report only the missing ones, and echo secrets.
-std::string WrongWords(const CLI::App& app, const CLI::App& command, const VerbDoc& verb) {
-  std::vector<std::string> left = app.remaining(true);
-  std::erase(left, "--");
-  std::string missing = MissingWords(command, verb);
-  const auto unknown = std::ranges::find_if(left, [&](const std::string& word) {
+std::string DescribeWrongArgs(const CLI::App& app, const CLI::App& command, const CommandDoc& doc) {
+  std::vector<std::string> extra = app.remaining(true);
+  std::erase(extra, "--");
+  std::string missing = DescribeMissingArgs(command, doc);
+  const auto unknown = std::ranges::find_if(extra, [&](const std::string& word) {
     return word.size() > 1 && word.starts_with('-') &&
-           verb.FindOption(word.substr(0, word.find('='))) == nullptr;
+           doc.FindOption(word.substr(0, word.find('='))) == nullptr;
   });
-  if (left.empty() || (verb.needs_verb && (unknown == left.end() || &command != &app))) {
+  if (extra.empty() || (doc.needs_subcommand && (unknown == extra.end() || &command != &app))) {
     return missing.empty() ? "these arguments do not fit together" : missing;
   }
   const std::string and_missing = missing.empty() ? "" : ", and " + missing;
-  if (unknown != left.begin() && !verb.needs_verb) {
-    return "unexpected argument " + text::QuoteUnlessSecret(left.front()) + and_missing;
+  if (unknown != extra.begin() && !doc.needs_subcommand) {
+    return "unexpected argument " + text::QuoteUnlessSecret(extra.front()) + and_missing;
   }
   std::vector<std::string> known;
-  known.reserve(verb.options.size());
-  for (const OptionDoc& option : verb.options) {
+  known.reserve(doc.options.size());
+  for (const OptionDoc& option : doc.options) {
     known.push_back(option.names.back().substr(2));
   }
   const std::string name = unknown->substr(0, unknown->find('='));
-  const std::string near =
+  const std::string nearest =
       text::Nearest(name.substr(std::min(name.size(), name.find_first_not_of('-'))), known);
-  const bool may_be_data = !name.starts_with("--") && !verb.arguments.empty();
+  const bool may_be_data = !name.starts_with("--") && !doc.arguments.empty();
   return "unknown option " + text::QuoteUnlessSecret(name) + and_missing +
-         (!near.empty() ? "; did you mean --" + near + "?"
-          : may_be_data ? "; write -- before an argument that begins with a dash"
-                        : "");
+         (!nearest.empty() ? "; did you mean --" + nearest + "?"
+          : may_be_data    ? "; write -- before an argument that begins with a dash"
+                           : "");
 }
 
-std::string ExplainParseError(const CLI::App& app, const CLI::App& command, const VerbDoc& verb,
+std::string ExplainParseError(const CLI::App& app, const CLI::App& command, const CommandDoc& doc,
                               const CLI::ParseError& error, const std::string& last_word) {
   std::string message = MayBeSecret(error.what())
                             ? std::string("an argument is invalid ") + kHiddenSecret
-                            : Printable(error.what(), kMostParserMessageBytes);
+                            : Printable(error.what(), kMaxParserMessageBytes);
   const CLI::Option* const rejected = RejectedOption(app);
   switch (static_cast<CLI::ExitCodes>(error.get_exit_code())) {
     case CLI::ExitCodes::RequiredError:
     case CLI::ExitCodes::ExtrasError:
-      return WrongWords(app, command, verb);
+      return DescribeWrongArgs(app, command, doc);
     case CLI::ExitCodes::ArgumentMismatch:
-      if (const OptionDoc* last = verb.FindOption(last_word);
+      if (const OptionDoc* last = doc.FindOption(last_word);
           last != nullptr && !last->value.empty()) {
         return last_word + " needs a value: " + last->Label();
       }
@@ -150,10 +150,10 @@ std::string ExplainParseError(const CLI::App& app, const CLI::App& command, cons
 }
 
 /// Reads --json as the parser would have, had it not failed.
-bool WantJson(const std::vector<std::string>& words) {
+bool HasJsonFlag(const std::vector<std::string>& args) {
   constexpr std::string_view kWithValue = "--json=";
   bool wanted = false;
-  for (const std::string& word : words) {
+  for (const std::string& word : args) {
     if (word == "--") {
       break;  // What follows is not an option.
     }
@@ -167,8 +167,8 @@ bool WantJson(const std::vector<std::string>& words) {
 }
 
 /// Returns text such as "`cairn help lease`".
-std::string HelpCommand(const VerbDoc& verb) {
-  return "`cairn help" + (verb.Path().empty() ? "" : " " + verb.Path()) + "`";
+std::string FormatHelpCommand(const CommandDoc& doc) {
+  return "`cairn help" + (doc.Path().empty() ? "" : " " + doc.Path()) + "`";
 }
 
 }  // namespace
@@ -179,49 +179,49 @@ const CLI::App* FindCommand(const CLI::App& parent, const std::string& word) {
   return found.empty() ? nullptr : found.front();
 }
 
-std::string NoSuchVerb(const VerbDoc& parent, const std::string& word) {
-  const std::string meant = VerbMeant(parent, word);
+std::string UnknownCommandMessage(const CommandDoc& parent, const std::string& word) {
+  const std::string suggestion = SuggestCommand(parent, word);
   return "there is no command " + text::QuoteUnlessSecret(word) + "; " +
-         (meant.empty() ? "" : "did you mean " + meant + "? ") + HelpCommand(parent) +
-         " lists the commands";
+         (suggestion.empty() ? "" : "did you mean " + suggestion + "? ") +
+         FormatHelpCommand(parent) + " lists the commands";
 }
 
 int ReportParseError(const CLI::App& app, const CLI::ParseError& error,
-                     const std::vector<std::string>& typed, const std::vector<std::string>& words,
+                     const std::vector<std::string>& typed, const std::vector<std::string>& args,
                      const Streams& streams) {
   if (dynamic_cast<const CLI::CallForVersion*>(&error) != nullptr) {
     *streams.out << error.what() << "\n";
-    return Written(streams, Code::kOk);
+    return FinishOutput(streams, Code::kOk);
   }
-  const VerbDoc program = DescribeProgram(app);
-  const bool json = WantJson(words);
+  const CommandDoc root = DescribeApp(app);
+  const bool json = HasJsonFlag(args);
   // Applications rely on `op` being the last command before the first option, if there is one.
-  const VerbDoc* const leading = LeadingCommand(program, typed).first;
-  const auto refuse = [&](const VerbDoc& verb, const std::string& message) {
-    const VerbDoc& op = leading != &program ? *leading : verb;
-    return Refuse(streams, json, json && &op != &program ? op.name : verb.Path(),
-                  Status::Usage(message));
+  const CommandDoc* const leading = LeadingCommand(root, typed).first;
+  const auto report = [&](const CommandDoc& doc, const std::string& message) {
+    const CommandDoc& op = leading != &root ? *leading : doc;
+    return ReportError(streams, json, json && &op != &root ? op.name : doc.Path(),
+                       Status::Usage(message));
   };
-  if (const auto [parent, next] = LeadingCommand(program, words);
-      !parent->verbs.empty() && parent->arguments.empty() && next != nullptr &&
+  if (const auto [parent, next] = LeadingCommand(root, args);
+      !parent->subcommands.empty() && parent->arguments.empty() && next != nullptr &&
       !next->starts_with('-')) {
-    return refuse(*parent, NoSuchVerb(*parent, *next));
+    return report(*parent, UnknownCommandMessage(*parent, *next));
   }
   const CLI::App* command = &app;
-  const VerbDoc* verb = &program;
+  const CommandDoc* doc = &root;
   while (!command->get_subcommands().empty()) {
     command = command->get_subcommands().front();
-    verb = verb->FindVerb(command->get_name());
+    doc = doc->FindSubcommand(command->get_name());
   }
-  if (error.get_exit_code() == 0 || words.empty()) {
-    *(words.empty() ? streams.err : streams.out) << HelpText(*verb);
-    return Written(streams, words.empty() ? Code::kUsage : Code::kOk);
+  if (error.get_exit_code() == 0 || args.empty()) {
+    *(args.empty() ? streams.err : streams.out) << HelpText(*doc);
+    return FinishOutput(streams, args.empty() ? Code::kUsage : Code::kOk);
   }
-  const int code = refuse(*verb, ExplainParseError(app, *command, *verb, error, words.back()));
+  const int code = report(*doc, ExplainParseError(app, *command, *doc, error, args.back()));
   if (!json) {
-    *streams.err << UsageText(*verb) << HelpCommand(*verb)
-                 << (verb->needs_verb ? " lists the commands.\n"
-                                      : " shows the options and examples.\n");
+    *streams.err << UsageText(*doc) << FormatHelpCommand(*doc)
+                 << (doc->needs_subcommand ? " lists the commands.\n"
+                                           : " shows the options and examples.\n");
   }
   return code;
 }

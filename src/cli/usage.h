@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/help/verb_doc.h"
+#include "cli/help/command_doc.h"
 #include "cli/streams.h"
 
 namespace cairn::cli {
@@ -15,12 +15,12 @@ namespace cairn::cli {
 /// `args` is `typed` in the order that the parser received. Returns the exit code.
 [[nodiscard]] int ReportParseError(const CLI::App& app, const CLI::ParseError& error,
                                    const std::vector<std::string>& typed,
-                                   const std::vector<std::string>& words, const Streams& streams);
+                                   const std::vector<std::string>& args, const Streams& streams);
 
 /// Returns the subcommand with this name or alias, or null.
 [[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
 
 /// Returns the error message for an unknown subcommand of `parent`, with a suggestion if any fits.
-[[nodiscard]] std::string NoSuchVerb(const VerbDoc& parent, const std::string& word);
+[[nodiscard]] std::string UnknownCommandMessage(const CommandDoc& parent, const std::string& word);
 
 }  // namespace cairn::cli

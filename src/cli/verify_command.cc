@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/common/return_if_error.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/commands.h"
+#include "cli/client_commands.h"
 #include "cli/offline/backup_files.h"
 #include "cli/offline/file_source.h"
 #include "cli/offline/verify.h"
@@ -23,87 +23,87 @@
 namespace cairn::cli {
 namespace {
 
-struct VerifyWords : ProveWords {
+struct VerifyArgs : ProveArgs {
   bool cluster = false;
   bool full = false;
   bool is_unsigned = false;
   std::vector<CLI::Option*> proof_options;
 
   /// Returns the name of a proof-only option that was passed, or an empty string.
-  [[nodiscard]] std::string ProofOption() const {
-    const auto given = std::ranges::find_if(proof_options, [this](const CLI::Option* option) {
+  [[nodiscard]] std::string FirstProofOption() const {
+    const auto passed = std::ranges::find_if(proof_options, [this](const CLI::Option* option) {
       return option->count() > 0 && !(cluster && option->get_name() == "--key");
     });
-    return given == proof_options.end() ? "" : (*given)->get_name();
+    return passed == proof_options.end() ? "" : (*passed)->get_name();
   }
 };
 
 /// Rejects options that would be ignored, so that they do not look like checks that passed.
-Status CheckOptionsApply(const VerifyWords& words, FileKind kind) {
-  if (const std::string name = words.ProofOption(); !name.empty() && kind != FileKind::kProof) {
+Status CheckOptionsApply(const VerifyArgs& args, FileKind kind) {
+  if (const std::string name = args.FirstProofOption(); !name.empty() && kind != FileKind::kProof) {
     return Status::Usage(name + " applies only to a receipt, a head or another proof");
   }
-  return words.is_unsigned && kind != FileKind::kBackup
+  return args.is_unsigned && kind != FileKind::kBackup
              ? Status::Usage("--unsigned applies only to a backup")
              : Status::Ok();
 }
 
-int VerifyFiles(VerifyWords words, const Context& context) {
+int VerifyFiles(VerifyArgs args, const Context& context) {
   const GlobalOptions& global = *context.global;
-  const auto refuse = [&](const Status& status) {
-    return Refuse(context.streams, global.json, "verify", status);
+  const auto fail = [&](const Status& status) {
+    return ReportError(context.streams, global.json, "verify", status);
   };
   if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
-      variable != nullptr && words.trust.cluster_key.empty()) {
-    words.trust.cluster_key = variable;
+      variable != nullptr && args.trust.cluster_key.empty()) {
+    args.trust.cluster_key = variable;
   }
-  if (words.trust.cluster_key.empty() && !global.config.empty()) {
+  if (args.trust.cluster_key.empty() && !global.config.empty()) {
     const Result<config::Cluster> file = config::LoadCluster(global.config);
     if (!file.ok()) {
-      return refuse(file.status());
+      return fail(file.status());
     }
-    words.trust.cluster_key = file->cluster_key;
+    args.trust.cluster_key = file->cluster_key;
   }
-  const std::string& first = words.files.front();
-  const Result<FileKind> found = KindOfFile(first);
+  const std::string& first = args.files.front();
+  const Result<FileKind> found = DetectFileKind(first);
   if (!found.ok()) {
-    return refuse(found.status());
+    return fail(found.status());
   }
   FileKind kind = found.value();
-  for (std::size_t i = 1; kind == FileKind::kUnknown && i < words.files.size(); ++i) {
-    const Result<FileKind> other = KindOfFile(words.files[i]);  // The first file may be damaged.
+  for (std::size_t i = 1; kind == FileKind::kUnknown && i < args.files.size(); ++i) {
+    const Result<FileKind> other = DetectFileKind(args.files[i]);  // The first file may be damaged.
     kind = other.ok() && other.value() == FileKind::kProof ? FileKind::kProof : kind;
   }
   // The options decide which verifier reports a missing file. A backup may begin with an archive.
   if (std::error_code error; kind == FileKind::kUnknown && !offline::IsPipe(first) &&
                              !std::filesystem::is_regular_file(first, error)) {
-    kind = words.ProofOption().empty() ? FileKind::kBackup : FileKind::kProof;
+    kind = args.FirstProofOption().empty() ? FileKind::kBackup : FileKind::kProof;
   }
   if (kind != FileKind::kProof && kind != FileKind::kBackup) {
-    return refuse(
+    return fail(
         kind == FileKind::kUnknown
             ? Status::Integrity(first + " does not begin like a receipt, a head or a backup: it is "
                                         "damaged, compressed, or another kind of file")
             : Status::Usage("name proof files, the files of one backup, or one data directory"));
   }
-  if (const Status status = CheckOptionsApply(words, kind); !status.ok()) {
-    return refuse(status);
+  if (const Status status = CheckOptionsApply(args, kind); !status.ok()) {
+    return fail(status);
   }
-  words.command = "verify";
-  words.json = global.json;
+  args.command = "verify";
+  args.json = global.json;
   return kind == FileKind::kProof
-             ? VerifyProofs(static_cast<const ProveWords&>(words), context.streams)
-             : RunVerifyBackup(context, "verify", {words.files, words.trust, words.is_unsigned});
+             ? VerifyProofs(static_cast<const ProveArgs&>(args), context.streams)
+             : RunVerifyBackup(context, "verify", {args.files, args.trust, args.is_unsigned});
 }
 
-int RunVerify(const VerifyWords& words, const Context& context) {
+int RunVerify(const VerifyArgs& args, const Context& context) {
   const GlobalOptions& global = *context.global;
-  const auto refuse = [&](const std::string& message) {
-    return Refuse(context.streams, global.json, "verify", Status::Usage(message));
+  const auto fail = [&](const std::string& message) {
+    return ReportError(context.streams, global.json, "verify", Status::Usage(message));
   };
-  const std::string first = words.files.empty() ? "" : words.files.front();
-  if (words.cluster != first.empty() || (words.full && !words.cluster)) {
-    return refuse(
+  const std::string first = args.files.empty() ? "" : args.files.front();
+  if (args.cluster != first.empty() || (args.full && !args.cluster)) {
+    return fail(
         "write `cairn verify FILE` for a receipt, a head or a backup, `cairn verify DIR` for the "
         "data directory of a stopped node, or `cairn verify --cluster [--full]` for the nodes of a "
         "running cluster");
@@ -111,44 +111,43 @@ int RunVerify(const VerifyWords& words, const Context& context) {
   std::error_code error;
   const std::filesystem::file_status file = std::filesystem::status(first, error);
   const bool is_missing =
-      !words.cluster && first != "-" && file.type() == std::filesystem::file_type::not_found;
+      !args.cluster && first != "-" && file.type() == std::filesystem::file_type::not_found;
   if (is_missing && !global.json) {
-    return refuse("there is no file and no data directory at " +
-                  system::ShownPath(first, storage::AbsolutePath(first)));
+    return fail("there is no file and no data directory at " +
+                system::RedactPath(first, storage::AbsolutePath(first)));
   }
   const bool holds_backups =
-      std::filesystem::is_directory(file) && KindOfFile(first).value() == FileKind::kBackup;
-  if (words.files.size() > 1 || first == "-" || holds_backups ||
-      (is_missing && (words.is_unsigned || !words.ProofOption().empty())) ||
+      std::filesystem::is_directory(file) && DetectFileKind(first).value() == FileKind::kBackup;
+  if (args.files.size() > 1 || first == "-" || holds_backups ||
+      (is_missing && (args.is_unsigned || !args.FirstProofOption().empty())) ||
       (std::filesystem::exists(file) && !std::filesystem::is_directory(file))) {
-    return VerifyFiles(words, context);
+    return VerifyFiles(args, context);
   }
-  if (!is_missing && (!words.trust.cluster_key.empty() || !words.trust.recoveries.empty())) {
-    return refuse(
-        "--cluster-key and --accept-recovery apply only to a receipt, a head or a backup");
+  if (!is_missing && (!args.trust.cluster_key.empty() || !args.trust.recoveries.empty())) {
+    return fail("--cluster-key and --accept-recovery apply only to a receipt, a head or a backup");
   }
-  if (const Status status = CheckOptionsApply(words, FileKind::kDataDirectory); !status.ok()) {
-    return refuse(status.message());
+  if (const Status status = CheckOptionsApply(args, FileKind::kDataDirectory); !status.ok()) {
+    return fail(status.message());
   }
-  if (words.cluster) {
+  if (args.cluster) {
     GlobalOptions with_key = global;
-    with_key.key = words.key.value_or("");
-    return RunVerifyCluster(with_key, words.full, context.streams);
+    with_key.key = args.key.value_or("");
+    return RunVerifyCluster(with_key, args.full, context.streams);
   }
   const int code = offline::RunVerify({first, global.json});
-  return code == 0 ? Written(context.streams, Code::kOk) : code;
+  return code == 0 ? FinishOutput(context.streams, Code::kOk) : code;
 }
 
 }  // namespace
 
-Result<FileKind> KindOfFile(const std::string& path) {
+Result<FileKind> DetectFileKind(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path + "/ledger", error)) {
     return FileKind::kDataDirectory;
   }
   if (!std::filesystem::is_regular_file(path, error) && !offline::IsPipe(path)) {
     // A data directory that has lost its ledger still has its identity.
-    return offline::HoldsBackups(path) && !std::filesystem::exists(path + "/identity", error)
+    return offline::HasBackups(path) && !std::filesystem::exists(path + "/identity", error)
                ? FileKind::kBackup
                : FileKind::kUnknown;
   }
@@ -164,30 +163,30 @@ Result<FileKind> KindOfFile(const std::string& path) {
 }
 
 void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
-  const auto words = std::make_shared<VerifyWords>();
+  const auto args = std::make_shared<VerifyArgs>();
   CLI::App* verify = app->add_subcommand(
       "verify", "Verify a receipt, a head, a backup, a data directory or the running cluster");
   verify
-      ->add_option("PATH", words->files,
+      ->add_option("PATH", args->files,
                    "proof files, the files or the directory of a backup, or the data directory of "
                    "a stopped node")
       ->type_name("FILE");
-  verify->add_flag("--cluster", words->cluster,
+  verify->add_flag("--cluster", args->cluster,
                    "compare the chains and states of the running nodes, and verify the chain");
-  verify->add_flag("--full", words->full,
+  verify->add_flag("--full", args->full,
                    "with --cluster: verify the chain of every node, not just of one");
-  AddTrust(verify, &words->trust);
+  AddTrustOptions(verify, &args->trust);
   verify->get_option("--cluster-key")->envname("");  // Only VerifyFiles reads the variable.
-  AddUnsigned(verify, &words->is_unsigned);
+  AddUnsignedFlag(verify, &args->is_unsigned);
   AddGlobalOptions(verify, global);
   verify->remove_option(verify->get_option("--key"));
-  words->proof_options = AddProofOptions(verify, words.get());
+  args->proof_options = AddProofOptions(verify, args.get());
   CLI::Option* const key = verify->get_option("--key");
   key->description(key->get_description() + "; with --cluster: this client's key file");
   verify->footer(
       "The exit code is 6 if a file is damaged or forged, or fails a demand. The options from "
       "--after to --accept-gap apply only to proofs, and --unsigned applies only to backups.");
-  verify->callback([=] { *exit_code = RunVerify(*words, {global, exit_code, streams}); });
+  verify->callback([=] { *exit_code = RunVerify(*args, {global, exit_code, streams}); });
 }
 
 }  // namespace cairn::cli

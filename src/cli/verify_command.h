@@ -18,8 +18,8 @@ enum class FileKind {
 };
 
 /// Classifies a file by its first bytes, or a directory by its contents. A pipe can still be read
-/// from its start through offline::SourceAt. Fails if a file can't be read.
-[[nodiscard]] Result<FileKind> KindOfFile(const std::string& path);
+/// from its start through offline::MakeFileSource. Fails if a file can't be read.
+[[nodiscard]] Result<FileKind> DetectFileKind(const std::string& path);
 
 /// Adds the command. The pointers must stay valid until parsing ends.
 void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);

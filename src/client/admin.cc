@@ -5,14 +5,15 @@
 
 #include "base/common/return_if_error.h"
 #include "client/link/wait_times.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 #include "core/chain/block_format.h"
 
 namespace cairn::client {
 namespace {
 
 /// Checks that `part` starts at slot `next` and continues the chain after `previous`.
-Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previous, Slot next) {
+Status CheckChainPart(NodeId node, const api::ChainPart& part, const BlockPtr& previous,
+                      Slot next) {
   if (part.blocks.empty()) {
     return Status::Other("node " + std::to_string(node) + " gave no block at slot " +
                          std::to_string(next) + "; its chain may have changed meanwhile");
@@ -33,14 +34,14 @@ Status CheckPart(NodeId node, const api::ChainPart& part, const BlockPtr& previo
   return Status::Ok();
 }
 
-Result<NodeId> FirstThatAnswers(Client& client) {
+Result<NodeId> FindReachableNode(Client& client) {
   const auto reports = AwaitReports(client, [](const api::StatusReport&) { return true; });
   CAIRN_RETURN_IF_ERROR(reports.status());
-  return ReportOf(reports.value(), client.preferred()) != nullptr ? client.preferred()
-                                                                  : reports->front().node;
+  return FindReport(reports.value(), client.preferred()) != nullptr ? client.preferred()
+                                                                    : reports->front().node;
 }
 
-Result<api::FaultDone> SendCommand(Client& client, NodeId node, const api::CallBody& call) {
+Result<api::FaultDone> SendAtMostOnce(Client& client, NodeId node, const api::CallBody& call) {
   CAIRN_RETURN_IF_ERROR(client.FindNode(node));
   // Check that the node is up, because a queued fault would hit the node after its restart.
   CAIRN_RETURN_IF_ERROR(client.Hello(node));
@@ -62,7 +63,7 @@ Result<std::vector<NodeReport>> AwaitReports(
     Client& client, const std::function<bool(const api::StatusReport&)>& is_wanted) {
   const Environment& environment = client.environment();
   const Micros deadline = environment.now() + client.timeout();
-  for (Micros pause = NextPause(0);; pause = NextPause(pause)) {
+  for (Micros pause = NextBackoff(0);; pause = NextBackoff(pause)) {
     std::vector<NodeReport> reports = client.StatusOfAll();
     Status failure = Status::Unavailable("no node of " + client.cluster().path +
                                          " answers; start them with `cairn server ID`");
@@ -84,7 +85,7 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block&, Slot)>& visit) {
   const bool any_node = node == 0;
-  const Result<NodeId> chosen = any_node ? FirstThatAnswers(client) : Result<NodeId>(node);
+  const Result<NodeId> chosen = any_node ? FindReachableNode(client) : Result<NodeId>(node);
   CAIRN_RETURN_IF_ERROR(any_node ? chosen.status() : client.FindNode(node));
   node = chosen.value();
   Slot first = from.value_or(0);
@@ -103,11 +104,12 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
       if (other->id == node) {
         continue;
       }
-      Result<api::ReplyBody> its = client.Ask(other->id, api::ChainCall{next, last}, true);
-      const auto* part = its.ok() ? std::get_if<api::ChainPart>(&its.value()) : nullptr;
+      Result<api::ReplyBody> other_reply = client.Ask(other->id, api::ChainCall{next, last}, true);
+      const auto* part =
+          other_reply.ok() ? std::get_if<api::ChainPart>(&other_reply.value()) : nullptr;
       if (part != nullptr && part->tip >= last) {
         node = other->id;
-        reply = std::move(its);
+        reply = std::move(other_reply);
       }
     }
     return reply;
@@ -135,7 +137,7 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
                                 std::to_string(part->tip));
       }
     }
-    CAIRN_RETURN_IF_ERROR(CheckPart(node, part.value(), previous, next));
+    CAIRN_RETURN_IF_ERROR(CheckChainPart(node, part.value(), previous, next));
     for (const BlockPtr& block : part->blocks) {
       visit(*block, part->decided);
     }
@@ -145,30 +147,30 @@ Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::opt
   return Status::Ok();
 }
 
-Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call) {
-  const Result<api::FaultDone> done = SendCommand(client, node, call);
+Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBody& call) {
+  const Result<api::FaultDone> done = SendAtMostOnce(client, node, call);
   return done.ok() ? Result<std::string>(done->words) : done.status();
 }
 
 Result<api::FaultDone> Reload(Client& client, NodeId node) {
-  Result<api::FaultDone> done = SendCommand(client, node, api::ReloadCall{});
+  Result<api::FaultDone> done = SendAtMostOnce(client, node, api::ReloadCall{});
   // A reload that changes this client's own entry closes its connection, and the reply is lost.
   if (done.status().code() == Code::kUnavailable && client.Hello(node).ok()) {
-    done = SendCommand(client, node, api::ReloadCall{});
+    done = SendAtMostOnce(client, node, api::ReloadCall{});
   }
   return done;
 }
 
-Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
+Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
   for (const NodeId node : {a, b}) {
     CAIRN_RETURN_IF_ERROR(client.FindNode(node));
   }
   if (a == b) {
     return Status::Usage("a link has two ends; name two different nodes");
   }
-  Result<std::string> done = Command(client, a, api::FaultCall{kind, a, b, 0});
+  Result<std::string> done = SendAdminCall(client, a, api::FaultCall{kind, a, b, 0});
   if (done.status().code() == Code::kUnavailable) {
-    done = Command(client, b, api::FaultCall{kind, b, a, 0});
+    done = SendAdminCall(client, b, api::FaultCall{kind, b, a, 0});
   }
   return done;
 }

@@ -22,12 +22,12 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
-/// Sends a call, such as a fault (node/faults/stops.h), at most once. Returns the reply's text.
-Result<std::string> Command(Client& client, NodeId node, const api::CallBody& call);
+/// Sends a call, such as a fault (node/faults/fault_injector.h), at most once. Returns the reply's text.
+Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBody& call);
 /// Makes the node reload the keys and clients of its cluster file.
 Result<api::FaultDone> Reload(Client& client, NodeId node);
 /// Sends failLink or fixLink to `a`, or to `b` if `a` is unavailable.
-Result<std::string> FaultLink(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b);
+Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b);
 /// Kills the node's process. The node can't reply, so a closed connection counts as success.
 Result<std::string> FailProcess(Client& client, NodeId node);
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "api/operation.h"
+#include "api/ops/list_versions.h"
 #include "api/ops/scan.h"
-#include "api/ops/versions.h"
 #include "api/ops/write.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
@@ -28,28 +28,28 @@ Client::Client(config::Cluster cluster, Options options, Environment environment
     : cluster_(std::move(cluster)),
       options_(options),
       environment_(std::move(environment)),
-      session_(environment_.random, ops::Session::Base::kByDriver) {
+      session_(environment_.random, ops::Session::BaseSource::kByDriver) {
   CAIRN_CHECK(!cluster_.nodes.empty(), "a cluster has nodes");
   for (const config::NodeAddress& node : cluster_.nodes) {
     links_.emplace(node.id, Link(node, &environment_, &view_));
   }
   view_.formed = environment_.formed;
-  view_.kept_at = environment_.kept_at;
+  view_.pin_path = environment_.kept_at;
   view_.earlier = environment_.earlier;
-  view_.file = &cluster_;
+  view_.cluster_file = &cluster_;
   if (environment_.recall_members) {
     view_.members = environment_.recall_members();
     view_.has_new_members = true;
-    FollowMembers(&environment_, &view_, &links_);
+    UpdateLinks(&environment_, &view_, &links_);
   }
   CAIRN_CHECK(options_.preferred == 0 || links_.count(options_.preferred) > 0,
               "the preferred node is one of the cluster");
-  view_.good = cluster_.nodes[environment_.random() % cluster_.nodes.size()].id;
+  view_.last_good_node = cluster_.nodes[environment_.random() % cluster_.nodes.size()].id;
 }
 
 ops::Session* Client::FreshSession() {
   const Micros now = environment_.now();
-  if (session_.Freshen(now) || session_.NeedsFence(now)) {
+  if (session_.RenewIfExpired(now) || session_.NeedsFence(now)) {
     // A new session needs a new base: the known decided slot may be as old as the idle time.
     for (auto& [node, link] : links_) {
       link.GreetAgain();
@@ -58,8 +58,8 @@ ops::Session* Client::FreshSession() {
   return &session_;
 }
 
-ops::Terms Client::PatientTerms() const {
-  return {.patience = 0, .past_patience = kTimeoutsForThePast * options_.timeout};
+ops::Timeouts Client::PatientTerms() const {
+  return {.timeout = 0, .past_read_timeout = kTimeoutsForThePast * options_.timeout};
 }
 
 OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, NodeId node) {
@@ -70,15 +70,16 @@ OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, 
     const ops::Step step = op.Next(now);
     switch (step.kind) {
       case ops::Step::Kind::kCall:
-        first = NextStart(options_, links_, first, last);
+        first = NextPreferredNode(options_, links_, first, last);
         std::swap(options_.preferred, first);
         last = Execute(step.call, node);
         std::swap(options_.preferred, first);
         if (last.ok() && std::holds_alternative<api::RangeCall>(*step.call)) {
-          op.Take(std::exchange(last.range, {}));
+          op.OnReply(std::exchange(last.range, {}));
         } else {
-          op.Take(api::Answer{last.code, last.message, last.slot, std::exchange(last.value, {}),
-                              last.leader, last.revision, api::ChangeRefusal::kNone, last.reason});
+          op.OnReply(api::Answer{last.code, last.message, last.slot, std::exchange(last.value, {}),
+                                 last.leader, last.revision, api::ChangeRefusal::kNone,
+                                 last.reason});
         }
         break;
       case ops::Step::Kind::kWait:
@@ -109,7 +110,7 @@ OperationResult Client::Execute(api::CallBody* call, NodeId node) {
   Request& request = write->request;
   Exchange exchange(options_, &environment_, &links_, &view_);
   OperationResult result = exchange.RunCall(api::NameOf(request.op), *call,
-                                            [&] { session_.Stamp(&request, view_.decided); });
+                                            [&] { session_.StampBase(&request, view_.decided); });
   if (result.ok()) {
     last_write_ = {.slot = result.slot,
                    .key = request.key,
@@ -120,7 +121,7 @@ OperationResult Client::Execute(api::CallBody* call, NodeId node) {
 }
 
 OperationResult Client::Do(const Operation& operation) {
-  const bool reads = !operation.write || ReadOnlyCallOf(operation);
+  const bool reads = !operation.write || AsReadOnlyCall(operation);
   return !reads ? Write(operation) : operation.write ? Run({operation})[0] : Get(operation.key);
 }
 
@@ -131,24 +132,24 @@ OperationResult Client::Put(const std::string& key, const std::string& value) {
 OperationResult Client::Del(const std::string& key) { return Write({Op::kDel, key, {}}); }
 
 OperationResult Client::Write(const Operation& operation) {
-  if (std::optional<OperationResult> wrong = Unsent(Check(operation))) {
+  if (std::optional<OperationResult> wrong = NotSentError(ValidateOperation(operation))) {
     return *std::move(wrong);
   }
-  ops::Write write(FreshSession(), RequestOf(operation), kTerms);
+  ops::Write write(FreshSession(), ToRequest(operation), kTerms);
   OperationResult result = Drive(write, nullptr);
   result.value = std::move(write.answer().value);
-  Explain(operation, &result);
+  SetResultMessage(operation, &result);
   return result;
 }
 
 OperationResult Client::Get(const std::string& key) {
   const Operation get{std::nullopt, key, {}};
-  if (std::optional<OperationResult> wrong = Unsent(Check(get))) {
+  if (std::optional<OperationResult> wrong = NotSentError(ValidateOperation(get))) {
     return *std::move(wrong);
   }
   Exchange exchange(options_, &environment_, &links_, &view_);
   OperationResult result = exchange.RunCall(NameOf(get), api::Read{key});
-  Explain(get, &result);
+  SetResultMessage(get, &result);
   return result;
 }
 
@@ -157,14 +158,14 @@ std::vector<OperationResult> Client::Run(const std::vector<Operation>& operation
 }
 
 OperationResult Client::GetStale(NodeId node, const std::string& key) {
-  if (std::optional<OperationResult> wrong = Unsent(api::CheckKey(key))) {
+  if (std::optional<OperationResult> wrong = NotSentError(api::CheckKey(key))) {
     return *std::move(wrong);
   }
   const Result<api::Answer> answer = Expect<api::Answer>(Ask(node, api::StaleRead{key}, true));
   if (!answer.ok()) {
-    return ResultOf(answer.status());
+    return ToOperationResult(answer.status());
   }
-  OperationResult result = ResultOf(answer.value());
+  OperationResult result = ToOperationResult(answer.value());
   result.node = node;
   if (result.code == Code::kNotFound) {
     result.message = "node " + std::to_string(node) + " has no key " + text::Quote(key);
@@ -209,7 +210,7 @@ std::vector<config::NodeAddress> Client::nodes() const {
 }
 
 Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool repeat) {
-  FollowMembers(&environment_, &view_, &links_);
+  UpdateLinks(&environment_, &view_, &links_);
   if (Status status = CheckNode(node); !status.ok()) {
     return status;
   }
@@ -240,8 +241,8 @@ Result<api::ReplyBody> Client::AskUntilReady(const std::function<Result<api::Rep
   const auto may_come = [&] {
     return IsNotReady(reply) || (has_answered && reply.status().code() == Code::kUnavailable);
   };
-  for (Micros pause = NextPause(0); may_come() && environment_.now() + pause < deadline;
-       pause = NextPause(pause)) {
+  for (Micros pause = NextBackoff(0); may_come() && environment_.now() + pause < deadline;
+       pause = NextBackoff(pause)) {
     environment_.sleep(pause);
     // A node restarts to mend its disk, and is silent meanwhile.
     if (Result<api::ReplyBody> again = ask(); again.status().code() != Code::kUnavailable) {
@@ -262,7 +263,7 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
         range.to != api::KeyAfter(range.from)) {
       // The node that has read one part keeps that state for the others. Any node reads as well as the
       // leader, which has more to do.
-      options.preferred = view_.good;
+      options.preferred = view_.last_good_node;
     }
     Exchange exchange(options, &environment_, &links_, &view_);
     return exchange.RunCall("get", range);
@@ -270,13 +271,13 @@ OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
   const bool reads_blocks = range.view == api::View::kAt || range.view == api::View::kVersions;
   if (reads_blocks && (!CheckNode(node).ok() || !link(node).Connected())) {
     if (const Status runs = Hello(node); !runs.ok()) {
-      return ResultOf(runs);
+      return ToOperationResult(runs);
     }
   }
   const auto ask = [&] { return Ask(node, range, true); };
   Result<api::RangePart> part = Expect<api::RangePart>(
       range.view == api::View::kPresent ? ask() : AskUntilReady(ask, reads_blocks));
-  OperationResult result = ResultOf(part.status());
+  OperationResult result = ToOperationResult(part.status());
   if (part.ok()) {
     result.node = node;
     result.slot = part->slot;
@@ -298,12 +299,12 @@ Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
        .shape = {.limit = range.limit,
                  .keys_only = range.keys_only,
                  .count_only = range.count_only,
-                 .finds_next = read != nullptr && !range.count_only,
+                 .wants_next = read != nullptr && !range.count_only,
                  .descending = descending},
        // The store is empty before revision 1, too.
        .revision = range.view == api::View::kAt ? std::max(range.revision, Revision{1}) : 0,
        .stale = node != 0,
-       .goes_on = range.goes_on},
+       .is_continuation = range.is_continuation},
       PatientTerms());
   const OperationResult result = Drive(
       scan,
@@ -313,7 +314,7 @@ Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
       },
       node);
   if (read != nullptr && result.ok()) {
-    const ops::Summary& summary = scan.summary();
+    const ops::ScanSummary& summary = scan.summary();
     const std::uint64_t count = range.count_only ? summary.count : summary.returned;
     *read = {range.limit == 0 ? count : std::min(count, range.limit), summary.slot,
              summary.revision, summary.next};
@@ -323,7 +324,7 @@ Status Client::Scan(const api::RangeCall& range, bool descending, NodeId node,
 
 OperationResult Client::History(const std::string& key, std::uint64_t limit,
                                 const std::function<void(const api::Entry&)>& visit) {
-  ops::Versions versions(key, limit, kTerms);
+  ops::ListVersions versions(key, limit, kTerms);
   OperationResult result = Drive(versions, [&] {
     std::ranges::for_each(versions.entries(), std::cref(visit));
     return true;
@@ -344,14 +345,15 @@ OperationResult Client::History(const std::string& key, std::uint64_t limit,
 }
 
 ops::WatchQuery Client::WatchOf(const api::RangeCall& range) const {
-  return {.from = range.from,
-          .to = range.to,
-          .after = ops::Position{.revision = range.revision, .place = range.place},
-          .previous = range.with_previous,
-          .keys_only = range.keys_only,
-          .goes_on = range.goes_on,
-          .wait_ms =
-              static_cast<std::uint32_t>(std::min(kWaitForChanges, options_.timeout / 2) / 1000)};
+  return {
+      .from = range.from,
+      .to = range.to,
+      .after = ops::WatchPosition{.revision = range.revision, .change_offset = range.change_offset},
+      .previous = range.with_previous,
+      .keys_only = range.keys_only,
+      .is_continuation = range.is_continuation,
+      .wait_ms =
+          static_cast<std::uint32_t>(std::min(kWaitForChanges, options_.timeout / 2) / 1000)};
 }
 
 OperationResult Client::NextChanges(api::RangeCall* range) {
@@ -364,8 +366,8 @@ OperationResult Client::NextChanges(api::RangeCall* range) {
   });
   if (result.ok()) {
     result.revision = range->revision = part.revision = watch.position().revision;
-    range->place = part.place = watch.position().place;
-    range->goes_on = true;
+    range->change_offset = part.change_offset = watch.position().change_offset;
+    range->is_continuation = true;
     result.range = std::move(part);
   }
   return result;
@@ -399,7 +401,7 @@ OperationResult Client::Prove(const api::CallBody& call) {
 
 OperationResult Client::GetEntry(const std::string& key, NodeId node) {
   const Operation get{std::nullopt, key, {}};
-  if (std::optional<OperationResult> wrong = Unsent(Check(get))) {
+  if (std::optional<OperationResult> wrong = NotSentError(ValidateOperation(get))) {
     return *std::move(wrong);
   }
   OperationResult result =
@@ -407,7 +409,7 @@ OperationResult Client::GetEntry(const std::string& key, NodeId node) {
   result.leader = view_.leader;
   if (result.ok() && result.range.entries.empty()) {
     result.code = Code::kNotFound;
-    Explain(get, &result);
+    SetResultMessage(get, &result);
   } else if (result.ok()) {
     result.value = result.range.entries.front().value;
   }

@@ -41,7 +41,7 @@ Result<Reply> Expect(Result<api::ReplyBody> reply) {
   }
   const auto* answer = std::get_if<api::Answer>(&body);
   return answer != nullptr
-             ? RefusalOf(*answer)
+             ? RefusalStatus(*answer)
              : Status::Other("the node sent an unexpected type of reply; check its version");
 }
 
@@ -77,7 +77,9 @@ class Client {
   OperationResult Manage(const api::ManageCall& call);
   [[nodiscard]] const Environment& environment() const { return environment_; }
   /// A random id for a new lease.
-  [[nodiscard]] api::LeaseId NewLeaseId() const { return api::LeaseIdFrom(environment_.random()); }
+  [[nodiscard]] api::LeaseId NewLeaseId() const {
+    return api::LeaseIdFromRandom(environment_.random());
+  }
   /// Reads this node's own state, which may be old.
   OperationResult GetStale(NodeId node, const std::string& key);
   /// The leader that this node follows; 0 if it knows none, or does not answer.
@@ -88,7 +90,7 @@ class Client {
   OperationResult Prove(const api::CallBody& call);
   /// The hash of block 1, if it is known yet.
   [[nodiscard]] const std::optional<Hash>& formed() const { return view_.formed; }
-  /// Where this client remembers heads (client/head_memory.h); empty: nowhere.
+  /// Where this client remembers heads (client/head_store.h); empty: nowhere.
   [[nodiscard]] const std::string& heads_at() const { return environment_.heads_at; }
   /// Asks for the receipt of the last request that Put, Del or Do has written. Its slot is 0 if there
   /// is none.
@@ -132,9 +134,9 @@ class Client {
   /// Requires: the op has the terms below, and this client's session if it writes.
   OperationResult Drive(ops::Op& op, const std::function<bool()>& output, NodeId node = 0);
   /// The client tries the nodes for each call until its timeout, so an op does not repeat a call.
-  static constexpr ops::Terms kTerms = {.patience = 0, .past_patience = 0};
+  static constexpr ops::Timeouts kTerms = {.timeout = 0, .past_read_timeout = 0};
   /// The same for an op that waits for a node to build its index of versions.
-  [[nodiscard]] ops::Terms PatientTerms() const;
+  [[nodiscard]] ops::Timeouts PatientTerms() const;
   /// Call it right before the op that writes.
   [[nodiscard]] ops::Session* FreshSession();
   /// A watch of the range from its revision and place on, for Drive.

@@ -8,7 +8,7 @@
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "client/admin.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn::client {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 using FaultKind = api::FaultCall::Kind;
 
 /// The call that clears each fault. Crashes come first, because the other calls may cause a commit.
-constexpr std::pair<api::NoteCode, FaultKind> kFaultEndings[] = {
+constexpr std::pair<api::NoteCode, FaultKind> kFaultRemedies[] = {
     {api::NoteCode::kCrashBefore, FaultKind::kCrashNever},
     {api::NoteCode::kCrashAfter, FaultKind::kCrashNever},
     {api::NoteCode::kSlowDisk, FaultKind::kSlowDisk},
@@ -38,7 +38,7 @@ struct FaultSender {
     const auto reports = AwaitReports(*client, [](const api::StatusReport&) { return true; });
     CAIRN_RETURN_IF_ERROR(reports.status());
     for (const config::NodeAddress& node : client->nodes()) {
-      if (const api::StatusReport* report = ReportOf(reports.value(), node.id)) {
+      if (const api::StatusReport* report = FindReport(reports.value(), node.id)) {
         running[node.id] = *report;
       } else if (Link& link = client->link(node.id); !link.Connected() && !link.IsListening()) {
         down.insert(node.id);
@@ -57,7 +57,7 @@ struct FaultSender {
     if (!running.contains(node)) {
       return "";
     }
-    const Result<std::string> done = Command(*client, node, call);
+    const Result<std::string> done = SendAdminCall(*client, node, call);
     if (!done.ok()) {
       failure = done.status();
       running.erase(node);
@@ -109,11 +109,11 @@ Result<std::string> Heal(Client& client) {
   CAIRN_RETURN_IF_ERROR(sender.FindRunning());
   const std::map<NodeId, api::StatusReport> before = sender.running;
   std::string report;
-  std::set<std::pair<NodeId, FaultKind>> ended;
-  for (const auto& [fault, ending] : kFaultEndings) {
+  std::set<std::pair<NodeId, FaultKind>> cleared;
+  for (const auto& [fault, remedy] : kFaultRemedies) {
     for (const auto& [node, status] : before) {
-      if (status.coded_notes.contains(fault) && ended.emplace(node, ending).second) {
-        report += sender.Send(node, {ending}) + "\n";
+      if (status.coded_notes.contains(fault) && cleared.emplace(node, remedy).second) {
+        report += sender.Send(node, {remedy}) + "\n";
       }
     }
   }

@@ -8,26 +8,26 @@
 #include "api/readiness.h"
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
+#include "client/catch_up_blocker.h"
 #include "client/link/wait_times.h"
-#include "client/obstacle.h"
 
 namespace cairn::client {
 namespace {
 
-using OrderKind = MemberOrder::Kind;
+using ChangeKind = MemberChangeRequest::Kind;
 
 /// A leader replies only when the change is done, so stop waiting after this time to poll progress.
-constexpr Micros kLongestChangeCall = 2 * kSecond;
-constexpr Micros kChangeNewsEvery = kSecond;
+constexpr Micros kChangeCallTimeout = 2 * kSecond;
+constexpr Micros kChangeProgressInterval = kSecond;
 /// After an update, the links to the node are reconnected or found dead within this time.
-constexpr Micros kRelinkTime = 3 * kSecond;
+constexpr Micros kRelinkTimeout = 3 * kSecond;
 
-api::ManageCall::Kind CallKindOf(OrderKind kind) {
+api::ManageCall::Kind ToManageKind(ChangeKind kind) {
   using Kind = api::ManageCall::Kind;
-  return kind == OrderKind::kAdd       ? Kind::kAdd
-         : kind == OrderKind::kPromote ? Kind::kPromote
-         : kind == OrderKind::kRemove  ? Kind::kRemove
-                                       : Kind::kUpdate;
+  return kind == ChangeKind::kAdd       ? Kind::kAdd
+         : kind == ChangeKind::kPromote ? Kind::kPromote
+         : kind == ChangeKind::kRemove  ? Kind::kRemove
+                                        : Kind::kUpdate;
 }
 
 std::string HostAndPort(const std::string& host, std::uint16_t port) {
@@ -35,65 +35,66 @@ std::string HostAndPort(const std::string& host, std::uint16_t port) {
 }
 
 /// The state of one call of ChangeMembers.
-class FollowedChange {
+class MemberChange {
  public:
-  FollowedChange(Client& client, const MemberOrder& order, const ChangeWatcher& watcher)
+  MemberChange(Client& client, const MemberChangeRequest& request,
+               const MemberChangeCallbacks& callbacks)
       : client_(client),
-        order_(order),
-        watcher_(watcher),
-        name_("node " + std::to_string(order.node)) {}
+        request_(request),
+        callbacks_(callbacks),
+        name_("node " + std::to_string(request.node)) {}
 
   OperationResult Run() {
     if (const Status status = Prepare(); !status.ok()) {
-      return Failed(status.code(), status.message() + "; nothing was changed");
+      return ErrorResult(status.code(), status.message() + "; nothing was changed");
     }
     const Micros began = Now();
-    Micros led_at = began;
+    Micros leader_seen_at = began;
     while (true) {
       if (std::optional<OperationResult> refusal =
-              recorded_ || answered_at_ ? std::nullopt : Send()) {
+              recorded_ || answer_slot_ ? std::nullopt : Send()) {
         return *std::move(refusal);
       }
-      if (Look()) {
-        led_at = Now();
-        if (std::optional<OperationResult> end = Judge()) {
+      if (Poll()) {
+        leader_seen_at = Now();
+        if (std::optional<OperationResult> end = Evaluate()) {
           return *std::move(end);
         }
-      } else if (Now() - led_at >= client_.timeout()) {
-        return Unfinished("no node with a majority answers");
+      } else if (Now() - leader_seen_at >= client_.timeout()) {
+        return UnfinishedResult("no node with a majority answers");
       }
-      if (watcher_.goes_on && !watcher_.goes_on()) {
-        return Unfinished("stopped waiting");
+      if (callbacks_.should_continue && !callbacks_.should_continue()) {
+        return UnfinishedResult("stopped waiting");
       }
-      client_.environment().sleep(PollPause(Now() - began));
+      client_.environment().sleep(PollInterval(Now() - began));
     }
   }
-  [[nodiscard]] const Roll& roll() const { return roll_; }
+  [[nodiscard]] const MembershipView& membership() const { return membership_; }
 
  private:
   [[nodiscard]] Micros Now() const { return client_.environment().now(); }
 
   Status Prepare() {
-    CAIRN_RETURN_IF_ERROR(CheckMemberId(order_.node));
-    CAIRN_RETURN_IF_ERROR(AwaitRoll(client_, &roll_));
-    call_ = {.kind = CallKindOf(order_.kind),
-             .node = order_.node,
-             .slot = roll_.decided,
-             .address = order_.address,
-             .learner = order_.learner};
-    const MemberState* const state = roll_.Find(order_.node);
+    CAIRN_RETURN_IF_ERROR(CheckMemberId(request_.node));
+    CAIRN_RETURN_IF_ERROR(AwaitMembership(client_, &membership_));
+    call_ = {.kind = ToManageKind(request_.kind),
+             .node = request_.node,
+             .slot = membership_.decided,
+             .address = request_.address,
+             .learner = request_.learner};
+    const MemberState* const state = membership_.Find(request_.node);
     if (state != nullptr) {
       before_ = *state;
     }
-    if (state == nullptr || order_.kind != OrderKind::kReplace) {
+    if (state == nullptr || request_.kind != ChangeKind::kReplace) {
       return Status::Ok();
     }
-    replaced_life_ = state->member.incarnation;
+    replaced_incarnation_ = state->member.incarnation;
     const std::string next =
-        roll_.table.CountVoters() > 2 ? "start the voters that are down, or " : "";
+        membership_.table.CountVoters() > 2 ? "start the voters that are down, or " : "";
     // The leader sees only an update, so it can't know that the node's vote is about to be lost.
-    const std::size_t others = roll_.CountServing() - (state->counts ? 1 : 0);
-    return others >= QuorumOf(roll_.table.CountVoters())
+    const std::size_t others = membership_.CountActiveVoters() - (state->is_active_voter ? 1 : 0);
+    return others >= QuorumOf(membership_.table.CountVoters())
                ? Status::Ok()
                : Status::Usage("without " + name_ +
                                " no majority would be left to readmit its successor: " + next +
@@ -105,11 +106,11 @@ class FollowedChange {
   /// Returns the error if the request was refused. An unanswered request may still be in the chain.
   std::optional<OperationResult> Send() {
     const Micros timeout = client_.timeout();
-    client_.SetTimeout(std::min(timeout, kLongestChangeCall));
+    client_.SetTimeout(std::min(timeout, kChangeCallTimeout));
     OperationResult result = client_.Manage(call_);
     client_.SetTimeout(timeout);
     if (result.ok()) {
-      answered_at_ = result.slot;
+      answer_slot_ = result.slot;
       return std::nullopt;
     }
     const bool is_open =
@@ -119,188 +120,198 @@ class FollowedChange {
   }
 
   /// Returns false if no node with a leader replies, or if the reported member table is outdated.
-  bool Look() {
+  bool Poll() {
     reports_ = client_.StatusOfAll();
-    Roll roll = TakeRoll(reports_);
-    if (roll.leader == 0 ||
-        roll.table.changed < std::max(roll_.table.changed, answered_at_.value_or(0))) {
+    MembershipView membership = BuildMembershipView(reports_);
+    if (membership.leader == 0 ||
+        membership.table.changed_slot <
+            std::max(membership_.table.changed_slot, answer_slot_.value_or(0))) {
       return false;
     }
-    roll_ = std::move(roll);
+    membership_ = std::move(membership);
     return true;
   }
 
   /// Returns the final result, or nullopt to keep waiting.
-  std::optional<OperationResult> Judge() {
-    const MemberState* const state = roll_.Find(order_.node);
-    if (!recorded_ && !answered_at_ && !IsInTable(state)) {
-      Tell("waiting for the leader to accept the change");
+  std::optional<OperationResult> Evaluate() {
+    const MemberState* const state = membership_.Find(request_.node);
+    if (!recorded_ && !answer_slot_ && !IsInTable(state)) {
+      ReportProgress("waiting for the leader to accept the change");
       return std::nullopt;
     }
     if (!std::exchange(recorded_, true)) {
       recorded_at_ = Now();
-      if (watcher_.recorded) {
-        watcher_.recorded(roll_);
+      if (callbacks_.on_recorded) {
+        callbacks_.on_recorded(membership_);
       }
     }
-    if (order_.kind == OrderKind::kRemove) {
-      const FormerMember* const leaving = roll_.table.Leaving();
-      if (answered_at_ || leaving == nullptr || leaving->member.id != order_.node) {
-        return Done(" may be switched off");
+    if (request_.kind == ChangeKind::kRemove) {
+      const FormerMember* const leaving = membership_.table.LeavingVoter();
+      if (answer_slot_ || leaving == nullptr || leaving->member.id != request_.node) {
+        return CompletedResult(" may be switched off");
       }
-      Tell(name_ + " must keep running: the change waits for " + roll_.waits);
+      ReportProgress(name_ + " must keep running: the change waits for " + membership_.waiting_for);
       return std::nullopt;
     }
     if (state == nullptr) {
-      return Failed(Code::kNotFound, name_ + " was removed by another command in the meantime");
+      return ErrorResult(Code::kNotFound,
+                         name_ + " was removed by another command in the meantime");
     }
     const Member& member = state->member;
-    if (order_.kind == OrderKind::kUpdate ||
-        (order_.kind == OrderKind::kReplace && !order_.waits)) {
-      if (order_.kind == OrderKind::kUpdate && !IsRelinked(*state)) {
+    if (request_.kind == ChangeKind::kUpdate ||
+        (request_.kind == ChangeKind::kReplace && !request_.wait)) {
+      if (request_.kind == ChangeKind::kUpdate && !IsRelinked(*state)) {
         return std::nullopt;
       }
-      return Done(" is at " + HostAndPort(member.address.host, member.address.client_port) +
-                  (member.address.key != before_.member.address.key ? ", with a new key" : ""));
+      return CompletedResult(
+          " is at " + HostAndPort(member.address.host, member.address.client_port) +
+          (member.address.key != before_.member.address.key ? ", with a new key" : ""));
     }
-    std::string step = StepOf(*state);
-    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes()) {
-      step = StepAfterReadmission(*state);
+    std::string step = DescribePendingStep(*state);
+    if (step.empty() && request_.kind == ChangeKind::kReplace && member.is_voter()) {
+      step = DescribePendingReadmission(*state);
     }
-    if (step.empty() && order_.kind == OrderKind::kReplace && member.votes() &&
-        member.incarnation == replaced_life_) {
-      return Done(" votes, with the same data directory as before this command");
+    if (step.empty() && request_.kind == ChangeKind::kReplace && member.is_voter() &&
+        member.incarnation == replaced_incarnation_) {
+      return CompletedResult(" votes, with the same data directory as before this command");
     }
-    if (step.empty() || !order_.waits) {
-      return Done(member.votes()                        ? " votes"
-                  : member.role == MemberRole::kJoining ? " is joining"
-                                                        : " is a learner");
+    if (step.empty() || !request_.wait) {
+      return CompletedResult(member.is_voter()                     ? " votes"
+                             : member.role == MemberRole::kJoining ? " is joining"
+                                                                   : " is a learner");
     }
     // A node that runs at another address is the one being replaced.
-    const std::string obstacle =
-        RunsAtItsAddress(member) ? FindObstacle(reports_, member.id, true) : "";
-    if (obstacle_.HasLasted(obstacle, Now())) {
-      return Unfinished(obstacle);
+    const std::string blocker =
+        RunsAtItsAddress(member) ? FindCatchUpBlocker(reports_, member.id, true) : "";
+    if (blocker_timer_.HasPersisted(blocker, Now())) {
+      return UnfinishedResult(blocker);
     }
-    Tell(step);
+    ReportProgress(step);
     return std::nullopt;
   }
 
   /// An addition needs the leader's reply instead, because the table may have had the node before.
   [[nodiscard]] bool IsInTable(const MemberState* state) const {
-    if (order_.kind == OrderKind::kRemove) {
-      return roll_.table.RemovalOf(order_.node) != nullptr;
+    if (request_.kind == ChangeKind::kRemove) {
+      return membership_.table.FindRemoval(request_.node) != nullptr;
     }
-    return order_.kind == OrderKind::kPromote && state != nullptr &&
+    return request_.kind == ChangeKind::kPromote && state != nullptr &&
            state->member.role != MemberRole::kLearner;
   }
 
   /// Returns true if the view of an updated node is current. A leader notices a lost link late.
   [[nodiscard]] bool IsRelinked(const MemberState& state) const {
-    const api::StatusReport* const own = ReportOf(reports_, order_.node);
-    const bool is_there = state.connected && own != nullptr && own->listens == state.member.address;
-    const bool is_down = own == nullptr && !state.connected;
-    return is_there || is_down || Now() >= recorded_at_ + kRelinkTime;
+    const api::StatusReport* const report = FindReport(reports_, request_.node);
+    const bool is_up =
+        state.connected && report != nullptr && report->listens == state.member.address;
+    const bool is_down = report == nullptr && !state.connected;
+    return is_up || is_down || Now() >= recorded_at_ + kRelinkTimeout;
   }
 
   [[nodiscard]] bool RunsAtItsAddress(const Member& member) const {
-    const api::StatusReport* const own = ReportOf(reports_, member.id);
-    return own != nullptr && own->listens.host == member.address.host &&
-           own->listens.client_port == member.address.client_port &&
-           own->listens.peer_port == member.address.peer_port;
+    const api::StatusReport* const report = FindReport(reports_, member.id);
+    return report != nullptr && report->listens.host == member.address.host &&
+           report->listens.client_port == member.address.client_port &&
+           report->listens.peer_port == member.address.peer_port;
   }
 
   /// Describes what the node still waits for. Returns an empty string if it has fully joined.
-  [[nodiscard]] std::string StepOf(const MemberState& state) const {
+  [[nodiscard]] std::string DescribePendingStep(const MemberState& state) const {
     const Member& member = state.member;
-    const api::StatusReport* const own = ReportOf(reports_, member.id);
-    const bool is_open = roll_.table.open && roll_.table.Leaving() == nullptr;
-    if (member.votes() && order_.kind != OrderKind::kReplace) {
-      return is_open ? name_ + " has its vote; the change waits for " + roll_.waits : "";
+    const api::StatusReport* const report = FindReport(reports_, member.id);
+    const bool is_open =
+        membership_.table.change_pending && membership_.table.LeavingVoter() == nullptr;
+    if (member.is_voter() && request_.kind != ChangeKind::kReplace) {
+      return is_open ? name_ + " has its vote; the change waits for " + membership_.waiting_for
+                     : "";
     }
     const MemberAddress& address = member.address;
-    const bool runs_there = RunsAtItsAddress(member);
+    const bool runs_at_address = RunsAtItsAddress(member);
     // The leader may still count a predecessor that has just stopped, or that runs elsewhere.
     const bool is_successor =
-        member.incarnation != replaced_life_ ||
-        (runs_there && (!member.votes() || own->incarnation == member.incarnation));
-    if (state.counts && is_successor) {
+        member.incarnation != replaced_incarnation_ ||
+        (runs_at_address && (!member.is_voter() || report->incarnation == member.incarnation));
+    if (state.is_active_voter && is_successor) {
       return "";
     }
-    if (own != nullptr && own->replica.installs != 0) {
-      return name_ + " is fetching the checkpoint: " + text::CountText(own->replica.parts_here) +
-             " of " + text::CountText(own->replica.parts) + " parts";
+    if (report != nullptr && report->replica.installs != 0) {
+      return name_ + " is fetching the checkpoint: " + text::CountText(report->replica.parts_here) +
+             " of " + text::CountText(report->replica.parts) + " parts";
     }
-    if (state.counts && !runs_there) {
+    if (state.is_active_voter && !runs_at_address) {
       return "the old " + name_ + " is still running: stop it, and start the new one at " +
              HostAndPort(address.host, address.client_port);
     }
     if (!state.connected) {
-      return runs_there ? name_ + " is running; waiting for the leader to reach it at " +
-                              HostAndPort(address.host, address.peer_port)
-                        : "waiting for " + name_ + " to run at " +
-                              HostAndPort(address.host, address.client_port);
+      return runs_at_address ? name_ + " is running; waiting for the leader to reach it at " +
+                                   HostAndPort(address.host, address.peer_port)
+                             : "waiting for " + name_ + " to run at " +
+                                   HostAndPort(address.host, address.client_port);
     }
-    if (state.behind > api::kNewsBehind || state.decided < member.admitted) {
+    if (state.behind > api::kMaxLagSlots || state.decided < member.added_slot) {
       return name_ + " is catching up: " + text::CountText(state.decided.value_or(0)) + " of " +
-             text::CountText(roll_.decided) + " blocks";
+             text::CountText(membership_.decided) + " blocks";
     }
     if (member.role == MemberRole::kLearner) {
-      return order_.kind != OrderKind::kReplace || runs_there ? "" : "waiting for the new " + name_;
+      return request_.kind != ChangeKind::kReplace || runs_at_address
+                 ? ""
+                 : "waiting for the new " + name_;
     }
-    return member.votes() ? "waiting for the leader to readmit " + name_
-                          : "waiting for " + roll_.waits;
+    return member.is_voter() ? "waiting for the leader to readmit " + name_
+                             : "waiting for " + membership_.waiting_for;
   }
 
   /// While only the leader knows that the readmission is decided, its loss may cost the majority.
-  std::string StepAfterReadmission(const MemberState& state) {
-    readmitted_by_ = readmitted_by_.value_or(roll_.decided);
-    return state.decided >= readmitted_by_ ? "" : "waiting for " + name_ + " to learn of its vote";
+  std::string DescribePendingReadmission(const MemberState& state) {
+    readmission_slot_ = readmission_slot_.value_or(membership_.decided);
+    return state.decided >= readmission_slot_ ? ""
+                                              : "waiting for " + name_ + " to learn of its vote";
   }
 
-  void Tell(const std::string& words) {
-    if (watcher_.progress && words != told_ && (told_.empty() || Now() >= next_news_)) {
-      told_ = words;
-      next_news_ = Now() + kChangeNewsEvery;
-      watcher_.progress(words);
+  void ReportProgress(const std::string& message) {
+    if (callbacks_.on_progress && message != last_progress_ &&
+        (last_progress_.empty() || Now() >= next_progress_at_)) {
+      last_progress_ = message;
+      next_progress_at_ = Now() + kChangeProgressInterval;
+      callbacks_.on_progress(message);
     }
   }
 
-  [[nodiscard]] OperationResult Done(const std::string& words) const {
+  [[nodiscard]] OperationResult CompletedResult(const std::string& message) const {
     OperationResult result;
-    result.slot = roll_.table.changed;
-    result.value = name_ + words;
-    result.leader = roll_.leader;
+    result.slot = membership_.table.changed_slot;
+    result.value = name_ + message;
+    result.leader = membership_.leader;
     return result;
   }
 
-  [[nodiscard]] OperationResult Unfinished(const std::string& why) const {
-    return Failed(
+  [[nodiscard]] OperationResult UnfinishedResult(const std::string& why) const {
+    return ErrorResult(
         Code::kUnknownOutcome,
         why +
-            (recorded_ || answered_at_
+            (recorded_ || answer_slot_
                  ? "; the cluster has accepted the change, and continues with it"
                  : "; the change is not confirmed, but may still be applied") +
-            (order_.kind == OrderKind::kRemove ? ". Do not switch " + name_ + " off yet" : "") +
+            (request_.kind == ChangeKind::kRemove ? ". Do not switch " + name_ + " off yet" : "") +
             ". `cairn member list` shows the progress, and it is safe to repeat the command");
   }
 
   Client& client_;
-  const MemberOrder& order_;
-  const ChangeWatcher& watcher_;
+  const MemberChangeRequest& request_;
+  const MemberChangeCallbacks& callbacks_;
   const std::string name_;
   api::ManageCall call_;
   MemberState before_;  // The node's state before the change.
-  Incarnation replaced_life_ = 0;
+  Incarnation replaced_incarnation_ = 0;
   Micros recorded_at_ = 0;
-  std::optional<Slot> answered_at_;    // The slot in the leader's reply.
-  std::optional<Slot> readmitted_by_;  // Decided slot when the new node first voted.
-  bool recorded_ = false;              // The member table has the change.
+  std::optional<Slot> answer_slot_;       // The slot in the leader's reply.
+  std::optional<Slot> readmission_slot_;  // Decided slot when the new node first voted.
+  bool recorded_ = false;                 // The member table has the change.
   std::vector<NodeReport> reports_;
-  Roll roll_;
-  ObstacleTimer obstacle_;
-  std::string told_;
-  Micros next_news_ = 0;
+  MembershipView membership_;
+  BlockerTimer blocker_timer_;
+  std::string last_progress_;
+  Micros next_progress_at_ = 0;
 };
 
 }  // namespace
@@ -313,11 +324,11 @@ Status CheckMemberId(std::uint64_t id) {
                              "id, or remove a node first");
 }
 
-ChangeOutcome ChangeMembers(Client& client, const MemberOrder& order,
-                            const ChangeWatcher& watcher) {
-  FollowedChange change(client, order, watcher);
+MemberChangeResult ChangeMembers(Client& client, const MemberChangeRequest& request,
+                                 const MemberChangeCallbacks& callbacks) {
+  MemberChange change(client, request, callbacks);
   OperationResult result = change.Run();
-  return {std::move(result), change.roll()};
+  return {std::move(result), change.membership()};
 }
 
 }  // namespace cairn::client

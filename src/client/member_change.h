@@ -5,11 +5,11 @@
 #include <functional>
 #include <string>
 
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn::client {
 
-struct MemberOrder {
+struct MemberChangeRequest {
   enum class Kind : std::uint8_t {
     kAdd,      ///< Complete when the node votes, or has caught up as a learner.
     kPromote,  ///< Complete when the node votes.
@@ -22,25 +22,25 @@ struct MemberOrder {
   MemberAddress address = {};
   bool learner = false;  ///< kAdd only.
   /// If false, returns once the member table has the change. A removal always waits to complete.
-  bool waits = true;
+  bool wait = true;
 };
 
 /// All callbacks are optional.
-struct ChangeWatcher {
+struct MemberChangeCallbacks {
   /// Receives a description of the current step when it changes, at most once per second.
-  std::function<void(const std::string& words)> progress = {};
+  std::function<void(const std::string& message)> on_progress = {};
   /// Called once, when the member table has the change.
-  std::function<void(const Roll& roll)> recorded = {};
+  std::function<void(const MembershipView& membership)> on_recorded = {};
   /// Called at least every few seconds. Returning false ends the wait, but not the change.
-  std::function<bool()> goes_on = {};
+  std::function<bool()> should_continue = {};
 };
 
-struct ChangeOutcome {
+struct MemberChangeResult {
   /// On success, `value` describes the new state and `slot` is the member table's slot.
   /// kUnknownOutcome means that the request was sent, but the wait ended before it completed.
   /// kNotFound may mean that another command removed the node. Other errors changed nothing.
   OperationResult result = {};
-  Roll roll = {};  ///< The last view that had a leader.
+  MembershipView membership = {};  ///< The last view that had a leader.
 };
 
 /// Returns kUsage if `id` is not a valid node id.
@@ -48,7 +48,7 @@ struct ChangeOutcome {
 
 /// Requests the change and waits until it completes, `should_continue` returns false, an operator
 /// must act (catch_up_blocker.h), or no majority has been reachable for the client's timeout.
-[[nodiscard]] ChangeOutcome ChangeMembers(Client& client, const MemberOrder& order,
-                                          const ChangeWatcher& watcher);
+[[nodiscard]] MemberChangeResult ChangeMembers(Client& client, const MemberChangeRequest& request,
+                                               const MemberChangeCallbacks& callbacks);
 
 }  // namespace cairn::client

@@ -12,7 +12,7 @@ std::string NameOf(const Operation& operation) {
   return operation.write ? api::NameOf(*operation.write) : "get";
 }
 
-Request RequestOf(const Operation& operation) {
+Request ToRequest(const Operation& operation) {
   Request request;
   request.op = *operation.write;
   request.key = operation.key;
@@ -20,7 +20,7 @@ Request RequestOf(const Operation& operation) {
   return request;
 }
 
-std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation) {
+std::optional<api::RangeCall> AsReadOnlyCall(const Operation& operation) {
   if (operation.write != Op::kTxn) {
     return std::nullopt;
   }
@@ -32,7 +32,7 @@ std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation) {
   return api::RangeCall{.transaction = operation.value};
 }
 
-Status Check(const Operation& operation) {
+Status ValidateOperation(const Operation& operation) {
   return operation.write ? api::CheckOperation(*operation.write, operation.key, operation.value)
                          : api::CheckKey(operation.key);
 }
@@ -42,28 +42,30 @@ bool IsDecided(Code code) {
          code == Code::kNoLease || code == Code::kCompacted || code == Code::kFutureRevision;
 }
 
-OperationResult Failed(Code code, std::string message) {
+OperationResult ErrorResult(Code code, std::string message) {
   OperationResult result;
   result.code = code;
   result.message = std::move(message);
   return result;
 }
 
-OperationResult ResultOf(const Status& status) { return ResultOf(api::AnswerOf(status)); }
+OperationResult ToOperationResult(const Status& status) {
+  return ToOperationResult(api::AnswerFromStatus(status));
+}
 
-OperationResult ResultOf(const api::Answer& answer) {
+OperationResult ToOperationResult(const api::Answer& answer) {
   return {answer.code, answer.message,  answer.slot, answer.value,   answer.leader,
           0,           answer.revision, {},          answer.refusal, answer.reason};
 }
 
-std::optional<OperationResult> Unsent(const Status& status) {
+std::optional<OperationResult> NotSentError(const Status& status) {
   if (status.ok()) {
     return std::nullopt;
   }
-  return Failed(status.code(), status.message() + "; nothing was sent");
+  return ErrorResult(status.code(), status.message() + "; nothing was sent");
 }
 
-void Explain(const Operation& operation, OperationResult* result) {
+void SetResultMessage(const Operation& operation, OperationResult* result) {
   if (result->code == Code::kNotFound && !operation.key.empty()) {
     result->message = operation.write
                           ? "there was no key " + text::Quote(operation.key) + " to delete"

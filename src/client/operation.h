@@ -23,11 +23,11 @@ struct Operation {
 [[nodiscard]] std::string NameOf(const Operation& operation);
 
 /// Returns the request, without a sequence number yet. Requires: `operation.write` is set.
-[[nodiscard]] Request RequestOf(const Operation& operation);
+[[nodiscard]] Request ToRequest(const Operation& operation);
 
 /// Returns a read call for the operation, if it is a transaction without puts or deletes. The empty
 /// transaction stays a write, because its only use is to overtake an abandoned write.
-[[nodiscard]] std::optional<api::RangeCall> ReadOnlyCallOf(const Operation& operation);
+[[nodiscard]] std::optional<api::RangeCall> AsReadOnlyCall(const Operation& operation);
 
 struct OperationResult {
   Code code = Code::kOk;
@@ -47,14 +47,14 @@ struct OperationResult {
 /// Returns true if `code` is an outcome that the log has decided, which a retry would get too.
 [[nodiscard]] bool IsDecided(Code code);
 
-[[nodiscard]] OperationResult Failed(Code code, std::string message);
-[[nodiscard]] OperationResult ResultOf(const Status& status);
-[[nodiscard]] OperationResult ResultOf(const api::Answer& answer);
+[[nodiscard]] OperationResult ErrorResult(Code code, std::string message);
+[[nodiscard]] OperationResult ToOperationResult(const Status& status);
+[[nodiscard]] OperationResult ToOperationResult(const api::Answer& answer);
 /// Returns kUsage if the key or value is invalid (api/operation.h).
-[[nodiscard]] Status Check(const Operation& operation);
+[[nodiscard]] Status ValidateOperation(const Operation& operation);
 /// Returns nullopt if `status` is OK, or else an error whose message adds that nothing was sent.
-[[nodiscard]] std::optional<OperationResult> Unsent(const Status& status);
+[[nodiscard]] std::optional<OperationResult> NotSentError(const Status& status);
 /// Sets the message of a settled operation: names a missing key, or clears the message on success.
-void Explain(const Operation& operation, OperationResult* result);
+void SetResultMessage(const Operation& operation, OperationResult* result);
 
 }  // namespace cairn::client

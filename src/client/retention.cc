@@ -6,21 +6,21 @@
 
 #include "base/common/return_if_error.h"
 #include "base/text/duration.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/text.h"
 #include "client/link/wait_times.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn::client {
 namespace {
 
 /// The poll interval while a node or the majority is unreachable.
-constexpr Micros kPruningPoll = 100'000;
+constexpr Micros kPrunePollInterval = 100'000;
 /// A node that misses this many status calls in a row counts as down.
-constexpr int kMissedStatusCalls = 3;
+constexpr int kMaxMissedStatusCalls = 3;
 /// How long a node may go without progress, with and without reporting a reason.
-constexpr Micros kHeldBaseFor = 10 * kSecond;
-constexpr Micros kStalledBaseFor = 60 * kSecond;
+constexpr Micros kBlockedBaseTimeout = 10 * kSecond;
+constexpr Micros kStalledBaseTimeout = 60 * kSecond;
 
 bool AnyHasQuorum(const std::vector<NodeReport>& reports) {
   return std::ranges::any_of(
@@ -40,7 +40,7 @@ OperationResult ReadDecidedSlot(Client& client) {
 }
 
 /// A request that was sent may be in the chain, so kUnavailable would wrongly mean "not applied".
-OperationResult Unconfirmed(OperationResult result, const std::string& next_step) {
+OperationResult MarkUnconfirmed(OperationResult result, const std::string& next_step) {
   if (result.code == Code::kUnavailable) {
     result.code = Code::kUnknownOutcome;
     result.message = "the request is not confirmed, but may still be applied: " + result.message +
@@ -50,8 +50,8 @@ OperationResult Unconfirmed(OperationResult result, const std::string& next_step
 }
 
 /// Returns one voter's error if no majority is left that could write a checkpoint above `slot`.
-std::string WhyNoCheckpoint(const std::vector<NodeReport>& reports, Slot slot) {
-  const Members table = TakeRoll(reports).table;
+std::string FindCheckpointFailure(const std::vector<NodeReport>& reports, Slot slot) {
+  const Members table = BuildMembershipView(reports).table;
   std::size_t left = table.CountVoters();
   for (const NodeReport& node : reports) {
     if (node.report && node.report->replica.pending > slot && table.HasVoter(node.node) &&
@@ -64,7 +64,7 @@ std::string WhyNoCheckpoint(const std::vector<NodeReport>& reports, Slot slot) {
   return "";
 }
 
-std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
+std::string DescribeCheckpointProgress(const std::vector<NodeReport>& reports) {
   const api::ReplicaStatus* leader = nullptr;
   for (const NodeReport& node : reports) {
     if (node.report && node.report->replica.role == api::NodeRole::kLeader &&
@@ -75,49 +75,49 @@ std::string CheckpointProgress(const std::vector<NodeReport>& reports) {
   if (leader == nullptr) {
     return "waiting for the leader";
   }
-  std::string words = "waiting for a checkpoint";
+  std::string message = "waiting for a checkpoint";
   if (leader->pending != 0) {
     const auto written = std::ranges::count_if(reports, [leader](const NodeReport& node) {
       return node.report && node.report->replica.pending == leader->pending &&
              node.report->replica.pending_bytes != 0;
     });
-    words = std::to_string(written) + " of " + std::to_string(reports.size()) +
-            " nodes have written the checkpoint of slot " + text::CountText(leader->pending);
+    message = std::to_string(written) + " of " + std::to_string(reports.size()) +
+              " nodes have written the checkpoint of slot " + text::CountText(leader->pending);
   }
-  return words + (leader->pruning_waits.empty() ? "" : "; it waits for " + leader->pruning_waits);
+  return message + (leader->pruning_waits.empty() ? "" : "; it waits for " + leader->pruning_waits);
 }
 
 /// Tracks how one node moves its base.
-struct BaseMove {
+struct BaseMoveTracker {
   bool done = false;
-  int missed = 0;
+  int missed_polls = 0;
   bool has_reason = false;
   std::string why = {};
   Micros since = 0;  // When `why` last changed.
 
-  void Take(const NodeReport& node, Slot slot, Micros now) {
-    missed = node.report ? 0 : missed + 1;
+  void Update(const NodeReport& node, Slot slot, Micros now) {
+    missed_polls = node.report ? 0 : missed_polls + 1;
     if (!node.report) {
       return;
     }
     const api::ReplicaStatus& status = node.report->replica;
     done = status.base >= slot;
     has_reason = !status.pruning_waits.empty();
-    std::string words =
+    std::string message =
         status.installs != 0
             ? "it is fetching the checkpoint: " + text::CountText(status.parts_here) + " of " +
                   text::CountText(status.parts) + " parts"
         : has_reason ? "it waits for " + status.pruning_waits
                      : "it has not moved its base yet";
-    if (words != why) {
-      why = std::move(words);
+    if (message != why) {
+      why = std::move(message);
       since = now;
     }
   }
-  [[nodiscard]] bool is_down() const { return missed >= kMissedStatusCalls; }
+  [[nodiscard]] bool is_down() const { return missed_polls >= kMaxMissedStatusCalls; }
   [[nodiscard]] bool IsAwaited(Micros now) const {
     return !done && !is_down() &&
-           (why.empty() || now - since < (has_reason ? kHeldBaseFor : kStalledBaseFor));
+           (why.empty() || now - since < (has_reason ? kBlockedBaseTimeout : kStalledBaseTimeout));
   }
 };
 
@@ -141,7 +141,7 @@ Result<RetentionPolicy> ParsePolicy(std::string_view word, bool drop_hashes) {
   return policy;
 }
 
-std::optional<RetentionPolicy> PolicyIn(const std::vector<NodeReport>& reports) {
+std::optional<RetentionPolicy> NewestPolicy(const std::vector<NodeReport>& reports) {
   // A node of an older era may have applied more, but has no majority.
   const auto rank = [](const api::ReplicaStatus& status) {
     return std::pair(status.quorum, status.applied);
@@ -155,7 +155,7 @@ std::optional<RetentionPolicy> PolicyIn(const std::vector<NodeReport>& reports) 
   return newest == nullptr ? std::nullopt : std::optional(newest->policy);
 }
 
-Result<RetentionPolicy> AskPolicy(Client& client) {
+Result<RetentionPolicy> GetPolicy(Client& client) {
   const Environment& environment = client.environment();
   const Micros deadline = environment.now() + client.timeout();
   while (true) {
@@ -173,27 +173,27 @@ Result<RetentionPolicy> AskPolicy(Client& client) {
                  (node.report->replica.role == api::NodeRole::kLeader ||
                   node.report->replica.applied >= node.report->replica.goal);
         })) {
-      return PolicyIn(reports).value_or(RetentionPolicy{});
+      return NewestPolicy(reports).value_or(RetentionPolicy{});
     }
     if (environment.now() >= deadline) {
       return Status::Unavailable("no node with a majority answers; `cairn status` shows the nodes");
     }
-    environment.sleep(kPruningPoll);
+    environment.sleep(kPrunePollInterval);
   }
 }
 
 OperationResult SetPolicy(Client& client, const RetentionPolicy& policy) {
-  if (std::optional<OperationResult> wrong = Unsent(CheckPolicy(policy))) {
-    return *std::move(wrong);
+  if (std::optional<OperationResult> error = NotSentError(CheckPolicy(policy))) {
+    return *std::move(error);
   }
   if (OperationResult read = ReadDecidedSlot(client); !read.ok()) {
     return read;
   }
-  return Unconfirmed(client.Manage({.kind = api::ManageCall::Kind::kRetain, .policy = policy}),
-                     "`cairn retain` shows the policy");
+  return MarkUnconfirmed(client.Manage({.kind = api::ManageCall::Kind::kRetain, .policy = policy}),
+                         "`cairn retain` shows the policy");
 }
 
-OperationResult Prune(Client& client, Micros patience, const PruneProgress& progress) {
+OperationResult Prune(Client& client, Micros timeout, const PruneProgressCallback& progress) {
   const Environment& environment = client.environment();
   const Micros began = environment.now();
   OperationResult read = ReadDecidedSlot(client);
@@ -211,33 +211,35 @@ OperationResult Prune(Client& client, Micros patience, const PruneProgress& prog
     const std::vector<NodeReport> reports = client.StatusOfAll();
     without_majority = AnyHasQuorum(reports) ? 0 : without_majority + 1;
     // A single poll without a majority may just have hit an election.
-    if (without_majority > 1 || environment.now() - began >= patience) {
-      return Unconfirmed(std::move(result), "it is safe to repeat the command");
+    if (without_majority > 1 || environment.now() - began >= timeout) {
+      return MarkUnconfirmed(std::move(result), "it is safe to repeat the command");
     }
-    if (const std::string why = WhyNoCheckpoint(reports, call.slot); !why.empty()) {
-      return Failed(Code::kUnknownOutcome,
-                    why + " The cluster keeps trying, and it is safe to repeat the command");
+    if (const std::string why = FindCheckpointFailure(reports, call.slot); !why.empty()) {
+      return ErrorResult(Code::kUnknownOutcome,
+                         why + " The cluster keeps trying, and it is safe to repeat the command");
     }
-    progress(CheckpointProgress(reports));
-    environment.sleep(without_majority > 0 ? kPruningPoll : PollPause(environment.now() - began));
+    progress(DescribeCheckpointProgress(reports));
+    environment.sleep(without_majority > 0 ? kPrunePollInterval
+                                           : PollInterval(environment.now() - began));
   }
 }
 
-std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress& progress) {
+std::vector<UnprunedNode> AwaitBases(Client& client, Slot slot,
+                                     const PruneProgressCallback& progress) {
   const Environment& environment = client.environment();
   const Micros began = environment.now();
-  std::map<NodeId, BaseMove> moves;
+  std::map<NodeId, BaseMoveTracker> moves;
   while (true) {
     std::vector<NodeId> awaited;
-    bool is_one_silent = false;
+    bool any_unreachable = false;
     for (const NodeReport& node : client.StatusOfAll()) {
-      BaseMove& move = moves[node.node];
+      BaseMoveTracker& move = moves[node.node];
       if (!move.done) {
-        move.Take(node, slot, environment.now());
+        move.Update(node, slot, environment.now());
       }
       if (move.IsAwaited(environment.now())) {
         awaited.push_back(node.node);
-        is_one_silent = is_one_silent || !node.report;
+        any_unreachable = any_unreachable || !node.report;
       }
     }
     if (awaited.empty()) {
@@ -245,9 +247,10 @@ std::vector<Unpruned> AwaitBases(Client& client, Slot slot, const PruneProgress&
     }
     progress("the checkpoint of slot " + text::CountText(slot) + " is agreed; waiting for " +
              text::NodesText(awaited));
-    environment.sleep(is_one_silent ? kPruningPoll : PollPause(environment.now() - began));
+    environment.sleep(any_unreachable ? kPrunePollInterval
+                                      : PollInterval(environment.now() - began));
   }
-  std::vector<Unpruned> unpruned;
+  std::vector<UnprunedNode> unpruned;
   for (const auto& [node, move] : moves) {
     if (!move.done) {
       unpruned.push_back({node, move.is_down() ? "it does not answer" : move.why});

@@ -8,25 +8,25 @@ namespace cairn::client {
 namespace {
 
 /// How long to wait for the status of a node whose connection makes no progress.
-constexpr Micros kStatusTime = 1'000'000;
+constexpr Micros kStatusTimeout = 1'000'000;
 /// A shorter timeout for a node that refuses the connection, or that no other node can reach.
-constexpr Micros kStatusConnectTime = 400'000;
+constexpr Micros kStatusConnectTimeout = 400'000;
 /// How long to wait for one node's reply before checking the next node.
-constexpr Micros kStatusSlice = 2'000;
+constexpr Micros kStatusReceiveTimeout = 2'000;
 
-void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport* report,
-                std::map<NodeId, bool>* heard) {
+void HandleStatusReply(const api::ClientReply& reply, const Status& sender, NodeReport* report,
+                       std::map<NodeId, bool>* has_live_link) {
   if (!sender.ok()) {
     report->reason = sender.message();
     report->refused = sender.code();
   } else if (const auto* status = std::get_if<api::StatusReport>(&reply.body)) {
     report->report = *status;
     for (const api::LinkStatus& link : status->links) {
-      (*heard)[link.peer] |= link.state == api::LinkState::kUp;
+      (*has_live_link)[link.peer] |= link.state == api::LinkState::kUp;
     }
   } else if (const auto* answer = std::get_if<api::Answer>(&reply.body)) {
     report->reason = answer->message;
-    report->refused = IsLasting(RefusalOf(*answer)) ? answer->code : Code::kOk;
+    report->refused = IsPermanentRefusal(RefusalStatus(*answer)) ? answer->code : Code::kOk;
     report->is_starting = answer->code == Code::kUnavailable;
   }
 }
@@ -34,11 +34,11 @@ void TakeReport(const api::ClientReply& reply, const Status& sender, NodeReport*
 }  // namespace
 
 std::vector<NodeReport> StatusPoll::Run(bool with_others) {
-  FollowMembers(environment_, view_, links_);
+  UpdateLinks(environment_, view_, links_);
   std::vector<NodeId> ids;
   for (const auto& [node, link] : *links_) {
     // The known member table may be outdated, so always poll the nodes of the cluster file too.
-    if (link.is_member() || view_->file->Find(node) != nullptr) {
+    if (link.is_member() || view_->cluster_file->Find(node) != nullptr) {
       ids.push_back(node);
     }
   }
@@ -47,10 +47,10 @@ std::vector<NodeReport> StatusPoll::Run(bool with_others) {
     const NodeId node = report.node;
     by_node[node] = std::move(report);
   }
-  Complete(&by_node);
+  PollRemaining(&by_node);
   std::vector<NodeReport> reports;
   for (const auto& [node, link] : *links_) {
-    if (link.is_member() || (with_others && view_->file->Find(node) != nullptr)) {
+    if (link.is_member() || (with_others && view_->cluster_file->Find(node) != nullptr)) {
       const auto found = by_node.find(node);
       reports.push_back(found != by_node.end() ? std::move(found->second)
                                                : NodeReport{node, std::nullopt, "not asked yet"});
@@ -59,40 +59,40 @@ std::vector<NodeReport> StatusPoll::Run(bool with_others) {
   return reports;
 }
 
-void StatusPoll::Complete(std::map<NodeId, NodeReport>* reports) {
+void StatusPoll::PollRemaining(std::map<NodeId, NodeReport>* reports) {
   // A node is asked again if the table has another address or key for it.
-  const auto way_to = [](const Link& link) {
+  const auto address_and_key = [](const Link& link) {
     return std::pair(config::NodeText(link.address()), link.address().key);
   };
-  std::map<NodeId, std::pair<std::string, std::optional<keys::PublicKey>>> asked_at;
+  std::map<NodeId, std::pair<std::string, std::optional<keys::PublicKey>>> polled_address;
   for (const auto& [node, report] : *reports) {
-    asked_at[node] = way_to(links_->at(node));
+    polled_address[node] = address_and_key(links_->at(node));
   }
-  FollowMembers(environment_, view_, links_);
+  UpdateLinks(environment_, view_, links_);
   std::vector<NodeId> ids;
-  std::set<NodeId> turned;
+  std::set<NodeId> switched;
   for (auto& [node, link] : *links_) {
     const Member* const member = view_->members ? view_->members->table.Find(node) : nullptr;
     if (member == nullptr) {
       continue;
     }
-    if (asked_at[node] != way_to(link)) {
+    if (polled_address[node] != address_and_key(link)) {
       ids.push_back(node);
     } else if (const std::optional<api::StatusReport>& first = reports->at(node).report;
-               (!first || RunsElsewhere(*first, *member)) && link.TryOtherAddress()) {
+               (!first || RunsAtOtherAddress(*first, *member)) && link.TryOtherAddress()) {
       ids.push_back(node);
-      turned.insert(node);
+      switched.insert(node);
     }
   }
   for (NodeReport& report : Collect(ids, true)) {
     const NodeId node = report.node;
-    if (report.report || !turned.contains(node)) {
+    if (report.report || !switched.contains(node)) {
       (*reports)[node] = std::move(report);
     } else {
       links_->at(node).TryOtherAddress();
     }
   }
-  FollowMembers(environment_, view_, links_);
+  UpdateLinks(environment_, view_, links_);
 }
 
 std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool awaits_others) {
@@ -105,10 +105,10 @@ std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool
   Micros began = environment_->now();
   std::map<NodeId, std::uint64_t> sent;
   std::set<NodeId> answered;
-  std::map<NodeId, bool> heard;  // Whether any node reports a live link to this peer.
+  std::map<NodeId, bool> has_live_link;  // Whether any node reports a live link to this peer.
   bool has_report = false;
   // A long timeout allows a long round trip, up to the idle time that closes a connection.
-  const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTime, 3 * kStatusTime);
+  const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTimeout, 3 * kStatusTimeout);
   for (bool worth_waiting = true; worth_waiting && environment_->now() < deadline;) {
     worth_waiting = false;
     for (NodeReport& report : reports) {
@@ -126,19 +126,19 @@ std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool
         began = environment_->now();
       }
       const std::optional<api::ClientReply> reply =
-          link.Receive(std::min(deadline, environment_->now() + kStatusSlice));
+          link.Receive(std::min(deadline, environment_->now() + kStatusReceiveTimeout));
       const auto id = sent.find(report.node);
       if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
-        TakeReport(*reply, link.CheckSender(*reply), &report, &heard);
+        HandleStatusReply(*reply, link.CheckSender(*reply), &report, &has_live_link);
         answered.insert(report.node);
         has_report = has_report || report.report.has_value();
       } else if (awaits_others || !has_report || !view_->members ||
                  view_->members->table.Find(report.node) != nullptr) {
         const std::optional<Micros> progress_at = link.ProgressAt();
-        const bool likely = !has_report || heard[report.node];
+        const bool likely = !has_report || has_live_link[report.node];
         const bool may_run = link.Connected() || progress_at > Micros{0} || (progress_at && likely);
-        const Micros retry_at = link.RetryAt(began, likely ? step_timeout : kStatusTime);
-        worth_waiting |= environment_->now() < (may_run ? retry_at : began + kStatusConnectTime);
+        const Micros retry_at = link.RetryAt(began, likely ? step_timeout : kStatusTimeout);
+        worth_waiting |= environment_->now() < (may_run ? retry_at : began + kStatusConnectTimeout);
       }
     }
   }

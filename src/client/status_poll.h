@@ -35,7 +35,7 @@ class StatusPoll {
   std::vector<NodeReport> Collect(const std::vector<NodeId>& ids, bool awaits_others);
   /// Polls new or moved members, and tries the alternative address of those that failed to report
   /// or reported from an outdated address.
-  void Complete(std::map<NodeId, NodeReport>* reports);
+  void PollRemaining(std::map<NodeId, NodeReport>* reports);
 
   Micros timeout_;
   const Environment* environment_;

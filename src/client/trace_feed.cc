@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/link/outcome_tracker.h"
+#include "client/link/outcome.h"
 
 namespace cairn::client {
 namespace {
 
-constexpr Micros kRound = 50'000;
+constexpr Micros kTracePollInterval = 50'000;
 /// How long to wait for one node's reply before checking the next node.
-constexpr Micros kTraceSlice = 1'000;
+constexpr Micros kTraceReceiveTimeout = 1'000;
 /// A connected node that sends nothing for this long counts as unreachable, and is polled again.
-constexpr Micros kTracePatience = 1'000'000;
+constexpr Micros kTraceTimeout = 1'000'000;
 
 }  // namespace
 
@@ -24,8 +24,8 @@ TraceFeed::TraceFeed(config::Cluster cluster, const std::vector<NodeId>& nodes, 
       kinds_(kinds),
       began_(began) {
   view_.formed = environment_.formed;
-  view_.kept_at = environment_.kept_at;
-  view_.file = &cluster_;
+  view_.pin_path = environment_.kept_at;
+  view_.cluster_file = &cluster_;
   for (const config::NodeAddress& node : cluster_.nodes) {
     if (follows_members_ || std::ranges::count(nodes, node.id) != 0) {
       links_.try_emplace(node.id, node, &environment_, &view_);
@@ -41,41 +41,41 @@ void TraceFeed::AddSources() {
   }
 }
 
-std::vector<TraceFeed::News> TraceFeed::Next() {
-  std::vector<News> news;
-  const Micros until = environment_.now() + kRound;
+std::vector<TraceFeed::Update> TraceFeed::Poll() {
+  std::vector<Update> updates;
+  const Micros until = environment_.now() + kTracePollInterval;
   if (view_.has_new_members) {
-    FollowMembers(&environment_, &view_, &links_);
+    UpdateLinks(&environment_, &view_, &links_);
     AddSources();
   }
   for (auto& [node, source] : sources_) {
-    Ask(source, &news);
+    SendPoll(source, &updates);
   }
-  for (bool waits = true; waits && environment_.now() < until;) {
-    waits = false;
+  for (bool waiting = true; waiting && environment_.now() < until;) {
+    waiting = false;
     for (auto& [node, source] : sources_) {
-      if (!source.question) {
+      if (!source.pending_call) {
         continue;
       }
-      const Micros slice = std::min(until, environment_.now() + kTraceSlice);
+      const Micros slice = std::min(until, environment_.now() + kTraceReceiveTimeout);
       if (const auto reply = source.link.Receive(slice)) {
-        Take(source, *reply, &news);
+        HandleReply(source, *reply, &updates);
       }
-      waits = waits || source.question;
+      waiting = waiting || source.pending_call;
     }
   }
   const Micros now = environment_.now();
   const bool more =
-      std::ranges::any_of(sources_, [](const auto& one) { return one.second.has_more; });
+      std::ranges::any_of(sources_, [](const auto& entry) { return entry.second.has_more; });
   if (now < until && !more) {
     environment_.sleep(until - now);
   }
-  return news;
+  return updates;
 }
 
-void TraceFeed::Ask(Source& source, std::vector<News>* news) {
+void TraceFeed::SendPoll(Source& source, std::vector<Update>* updates) {
   const Micros now = environment_.now();
-  if (source.refuses) {
+  if (source.is_refused) {
     return;
   }
   if (!source.opened) {
@@ -83,62 +83,65 @@ void TraceFeed::Ask(Source& source, std::vector<News>* news) {
   }
   const bool connected = source.link.Connected();
   const bool overdue =
-      source.question && now > source.link.RetryAt(source.asked_at, kTracePatience);
-  if (source.answers && (!connected || overdue)) {
-    source.answers = false;
-    news->push_back({.node = source.link.node(), .kind = News::Kind::kSilent});
+      source.pending_call && now > source.link.RetryAt(source.sent_at, kTraceTimeout);
+  if (source.is_reachable && (!connected || overdue)) {
+    source.is_reachable = false;
+    updates->push_back({.node = source.link.node(), .kind = Update::Kind::kUnreachable});
   }
   if (!connected) {
-    source.question.reset();  // A queued call is lost with the connection.
+    source.pending_call.reset();  // A queued call is lost with the connection.
     return;
   }
-  if (source.question && !overdue) {
+  if (source.pending_call && !overdue) {
     return;
   }
   if (follows_members_) {
     source.link.AskForMembers();
   }
   const Micros within = now - began_ + source.delay;
-  const auto id = source.link.Send(api::TraceCall{kinds_, source.life, source.last, within});
-  source.asked_at = now;
-  source.question = id.ok() ? std::optional(id.value()) : std::nullopt;
+  const auto id =
+      source.link.Send(api::TraceCall{kinds_, source.run_id, source.last_event, within});
+  source.sent_at = now;
+  source.pending_call = id.ok() ? std::optional(id.value()) : std::nullopt;
 }
 
-void TraceFeed::Take(Source& source, const api::ClientReply& reply, std::vector<News>* news) {
+void TraceFeed::HandleReply(Source& source, const api::ClientReply& reply,
+                            std::vector<Update>* updates) {
   const NodeId node = source.link.node();
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   Status refusal = source.link.CheckSender(reply);
-  if (refusal.ok() && answer != nullptr && IsLasting(RefusalOf(*answer))) {
-    refusal = RefusalOf(*answer);
+  if (refusal.ok() && answer != nullptr && IsPermanentRefusal(RefusalStatus(*answer))) {
+    refusal = RefusalStatus(*answer);
   }
   if (!refusal.ok()) {
-    source.refuses = true;
-    source.question.reset();
-    news->push_back({.node = node, .kind = News::Kind::kRefuses, .refusal = std::move(refusal)});
+    source.is_refused = true;
+    source.pending_call.reset();
+    updates->push_back(
+        {.node = node, .kind = Update::Kind::kRefused, .refusal = std::move(refusal)});
     return;
   }
-  if (reply.id != source.question) {
+  if (reply.id != source.pending_call) {
     return;
   }
-  source.question.reset();
+  source.pending_call.reset();
   const auto* part = std::get_if<api::TracePart>(&reply.body);
   if (part == nullptr) {
     return;  // The node does not serve clients yet.
   }
   // A node counts `within` back from the time at which it reads its first call. If it read the call
   // late, the reply lacks the oldest events, so the next call asks for a longer period.
-  const Micros took = environment_.now() - source.asked_at;
-  if (part->life != source.life && took > source.delay + kRound) {
+  const Micros took = environment_.now() - source.sent_at;
+  if (part->life != source.run_id && took > source.delay + kTracePollInterval) {
     source.delay = took;
     return;
   }
-  if (!std::exchange(source.answers, true)) {
-    news->push_back({.node = node, .kind = News::Kind::kAnswers});
+  if (!std::exchange(source.is_reachable, true)) {
+    updates->push_back({.node = node, .kind = Update::Kind::kReachable});
   }
-  source.life = part->life;
-  source.last = part->last;
+  source.run_id = part->life;
+  source.last_event = part->last;
   source.has_more = part->events.size() == api::kMostTraceEvents;
-  news->push_back({.node = node, .kind = News::Kind::kTold, .part = *part});
+  updates->push_back({.node = node, .kind = Update::Kind::kEvents, .part = *part});
 }
 
 }  // namespace cairn::client

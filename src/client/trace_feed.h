@@ -22,37 +22,37 @@ class TraceFeed {
   TraceFeed& operator=(const TraceFeed&) = delete;
 
   /// A batch of events from one node, or a change in its reachability.
-  struct News {
+  struct Update {
     enum class Kind : std::uint8_t {
-      kTold,     ///< `part` has the events.
-      kAnswers,  ///< The node replies, for the first time or again.
-      kSilent,   ///< The node has stopped replying.
-      kRefuses,  ///< The node refuses this client (see `refusal`), and is not polled again.
+      kEvents,       ///< `part` has the events.
+      kReachable,    ///< The node replies, for the first time or again.
+      kUnreachable,  ///< The node has stopped replying.
+      kRefused,      ///< The node refuses this client (see `refusal`), and is not polled again.
     };
     NodeId node = 0;
-    Kind kind = Kind::kTold;
+    Kind kind = Kind::kEvents;
     api::TracePart part = {};
     Status refusal = {};
   };
   /// Polls the nodes, and returns the updates that arrive within 50 ms.
-  std::vector<News> Next();
+  std::vector<Update> Poll();
 
  private:
   struct Source {
     Link& link;
-    std::optional<std::uint64_t> question = std::nullopt;  // Id of the unanswered call.
-    Micros asked_at = 0;
+    std::optional<std::uint64_t> pending_call = std::nullopt;  // Id of the unanswered call.
+    Micros sent_at = 0;
     Micros delay = 0;  // How late the node may read a call.
     bool opened = false;
-    bool answers = false;
-    bool refuses = false;
+    bool is_reachable = false;
+    bool is_refused = false;
     bool has_more = false;
-    std::uint64_t life = 0;
-    std::uint64_t last = 0;
+    std::uint64_t run_id = 0;
+    std::uint64_t last_event = 0;
   };
   void AddSources();
-  void Ask(Source& source, std::vector<News>* news);
-  void Take(Source& source, const api::ClientReply& reply, std::vector<News>* news);
+  void SendPoll(Source& source, std::vector<Update>* updates);
+  void HandleReply(Source& source, const api::ClientReply& reply, std::vector<Update>* updates);
 
   Environment environment_;
   config::Cluster cluster_;

@@ -13,8 +13,8 @@
 #include "base/text/text.h"
 #include "config/clients.h"
 #include "config/cluster_editor.h"
-#include "config/give_keys.h"
 #include "config/host.h"
+#include "config/init_keys.h"
 #include "config/members_file.h"
 #include "config/table_reader.h"
 
@@ -44,22 +44,22 @@ Result<std::string> PlanClientCredential(const Cluster& file, const std::string&
   const auto client =
       std::ranges::find(file.clients, name, [](const Client& each) { return each.caller.name; });
   if (client == file.clients.end()) {
-    const std::string given = role.empty() ? "writer" : role;
-    editor->Append("\n[[client]]\n" + TextLine("name", name) + TextLine("role", given) +
-                   prefix_lines + TextLine(setting, value));
-    return "Added the new " + given + " " + Quoted(name);
+    const std::string new_role = role.empty() ? "writer" : role;
+    editor->Append("\n[[client]]\n" + TomlLine("name", name) + TomlLine("role", new_role) +
+                   prefix_lines + TomlLine(setting, value));
+    return "Added the new " + new_role + " " + Quoted(name);
   }
-  const std::string has_role(api::NameOf(client->caller.role));
+  const std::string current_role(api::NameOf(client->caller.role));
   CAIRN_RETURN_IF_ERROR(CheckSameRights(file, client->caller, role, prefix_lines));
-  if (setting == "key" && client->key != KeyOfName(name)) {
+  if (setting == "key" && client->key != PlaceholderKey(name)) {
     return Status::Usage("client " + Quoted(name) + " already has a key in " + file.path +
                          "; choose another name, or delete its table first");
   }
   const Status status = editor->SetInClient(name, setting, value);
-  const char* const change = setting == "key"                ? "Added a key for "
-                             : client->caller.token.IsZero() ? "Added a token for "
-                                                             : "Replaced the token of ";
-  return status.ok() ? Result<std::string>(change + ("the " + has_role) + " " + Quoted(name))
+  const char* const change = setting == "key"                     ? "Added a key for "
+                             : client->caller.token_hash.IsZero() ? "Added a token for "
+                                                                  : "Replaced the token of ";
+  return status.ok() ? Result<std::string>(change + ("the " + current_role) + " " + Quoted(name))
                      : status;
 }
 
@@ -79,8 +79,8 @@ void AvoidPortsInUse(const Cluster& file, NodeAddress* node) {
   }
 }
 
-Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
-  const std::filesystem::path path = KeyFileOfNode(file, node.id);
+Result<PlannedEntry> LoadOrCreateNodeKey(const Cluster& file, NodeAddress node) {
+  const std::filesystem::path path = NodeKeyPath(file, node.id);
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
     const Result<keys::KeyFile> key = keys::LoadKeyFile(path);
@@ -94,7 +94,7 @@ Result<PlannedEntry> WithKeyOfNode(const Cluster& file, NodeAddress node) {
     return PlannedEntry{std::move(node), false};
   }
   (void)::mkdir(path.parent_path().c_str(), 0700);  // SaveKeyFile reports a failure.
-  system::SyncName(path.parent_path());
+  system::SyncParentDirectory(path.parent_path());
   const keys::KeyFile key = keys::NewKeyFile("node" + std::to_string(node.id));
   node.key = key.link.public_key;
   const Status saved = keys::SaveKeyFile(path, key);
@@ -111,7 +111,7 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
   ClusterEditor editor;
   CAIRN_RETURN_IF_ERROR(file.ok() ? editor.Open(file->path) : file.status());
   const Result<std::string> change =
-      keys::IsNameOfANode(name)
+      keys::IsNodeName(name)
           ? PlanNodeKey(file.value(), name, setting, value, &editor)
           : PlanClientCredential(file.value(), name, role, prefix_lines, setting, value, &editor);
   const Status status = change.ok() ? editor.Save() : change.status();
@@ -126,13 +126,13 @@ Status CheckClientTable(const std::string& table) {
       .status();
 }
 
-std::string KeyFileOfNode(const Cluster& file, NodeId id) {
+std::string NodeKeyPath(const Cluster& file, NodeId id) {
   return std::filesystem::path(file.path).parent_path() / "keys" /
          ("node" + std::to_string(id) + ".key");
 }
 
 Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::string& host) {
-  if (!IsHostName(host) || host.starts_with('-') || !PlainHost(host).empty()) {
+  if (!IsValidHost(host) || host.starts_with('-') || !SuggestBareHost(host).empty()) {
     return Status::Usage(text::Quote(host) +
                          " is not a host; write the name or IP address by which the other nodes "
                          "reach it, without brackets or port");
@@ -159,7 +159,7 @@ Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::st
                            " can't reach each other, because only one is a loopback address");
     }
   }
-  return file.has_keys() ? WithKeyOfNode(file, std::move(node))
+  return file.has_keys() ? LoadOrCreateNodeKey(file, std::move(node))
                          : PlannedEntry{std::move(node), false};
 }
 
@@ -176,7 +176,7 @@ Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
   } else {
     CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "host", node.host));
     if (node.key) {
-      CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "key", node.key->Text()));
+      CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "key", node.key->ToBase64()));
     }
   }
   return editor.Save();

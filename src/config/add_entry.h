@@ -31,7 +31,7 @@ struct PlannedEntry {
 [[nodiscard]] Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id,
                                                  const std::string& host);
 /// Returns the path of keys/nodeID.key beside the cluster file.
-[[nodiscard]] std::string KeyFileOfNode(const Cluster& file, NodeId id);
+[[nodiscard]] std::string NodeKeyPath(const Cluster& file, NodeId id);
 /// Adds or updates the node's table, and sets the cluster key.
 [[nodiscard]] Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
                                     const std::string& cluster_key);

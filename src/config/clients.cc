@@ -19,15 +19,15 @@ constexpr const char* kTable = "a [[client]]";
 
 Result<api::Role> ReadRole(const toml::table& table, const TableReader& reader) {
   const std::string expected = "\"reader\", \"writer\" or \"admin\"";
-  const Result<std::string> name = reader.Need<std::string>(table, kTable, "role", expected);
+  const Result<std::string> name = reader.Require<std::string>(table, kTable, "role", expected);
   CAIRN_RETURN_IF_ERROR(name.status());
   for (const api::Role role : {api::Role::kReader, api::Role::kWriter, api::Role::kAdmin}) {
     if (text::Lower(text::Trim(name.value())) == api::NameOf(role)) {
       return role;
     }
   }
-  return reader.Wrong(*table.get("role"),
-                      "there is no role " + Quoted(name.value()) + "; write role = " + expected);
+  return reader.ErrorAt(*table.get("role"),
+                        "there is no role " + Quoted(name.value()) + "; write role = " + expected);
 }
 
 Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const std::string& name,
@@ -39,12 +39,12 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
     return prefixes;
   }
   if (caller.role == api::Role::kAdmin) {
-    return reader.Wrong(*node,
-                        "an admin may do everything; remove the prefixes, or write role = "
-                        "\"writer\"");
+    return reader.ErrorAt(*node,
+                          "an admin may do everything; remove the prefixes, or write role = "
+                          "\"writer\"");
   }
   if (caller.role == api::Role::kReader && name == "append_prefixes") {
-    return reader.Wrong(*node, "a reader can't append; write role = \"writer\"");
+    return reader.ErrorAt(*node, "a reader can't append; write role = \"writer\"");
   }
   const toml::array* list = node->as_array();
   for (std::size_t i = 0; list != nullptr && i < list->size() && i <= kMaxPrefixes; ++i) {
@@ -56,7 +56,7 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
   // Reject an empty list: it would allow all keys, which is never what its author intends.
   if (list == nullptr || list->empty() || prefixes.size() != list->size() ||
       prefixes.size() > kMaxPrefixes) {
-    return reader.Wrong(
+    return reader.ErrorAt(
         *node,
         name + " must be a list of 1 to " + std::to_string(kMaxPrefixes) + " strings; write " +
             name +
@@ -66,9 +66,10 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
   for (const std::string& prefix : prefixes) {
     if (caller.role == api::Role::kWriter && !caller.prefixes.empty() &&
         api::MayChange(caller, prefix, api::EndOfPrefix(prefix))) {
-      return reader.Wrong(*node, Quoted(prefix) +
-                                     " lies within `prefixes`, so the client could still overwrite "
-                                     "and delete its keys; narrow `prefixes`");
+      return reader.ErrorAt(*node,
+                            Quoted(prefix) +
+                                " lies within `prefixes`, so the client could still overwrite "
+                                "and delete its keys; narrow `prefixes`");
     }
   }
   return prefixes;
@@ -83,7 +84,7 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
   const std::optional<std::string> text = node->value_exact<std::string>();
   const std::optional<Hash> hash = text ? ParseHash(*text) : std::nullopt;
   return hash ? Result<Hash>(*hash)
-              : reader.Wrong(
+              : reader.ErrorAt(
                     *node,
                     "token_sha256 must have 64 hexadecimal digits; `cairn keys token` creates a "
                     "token, and prints this line");
@@ -94,41 +95,41 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader, b
       table, kTable,
       {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes", "token_sha256"}));
   const Result<std::string> name =
-      reader.Need<std::string>(table, kTable, "name", "\"a name for this client\"");
+      reader.Require<std::string>(table, kTable, "name", "\"a name for this client\"");
   CAIRN_RETURN_IF_ERROR(name.status());
   if (const Status status = keys::CheckName(name.value()); !status.ok()) {
-    return reader.Wrong(*table.get("name"), status.message());
+    return reader.ErrorAt(*table.get("name"), status.message());
   }
   const Result<std::optional<keys::PublicKey>> key = reader.ReadKey(table, kTable);
   CAIRN_RETURN_IF_ERROR(key.status());
   if (!key.value() && !has_authority && !table.contains("token_sha256")) {
-    return reader.Wrong(table, "client " + Quoted(name.value()) +
-                                   " has no key; write key = \"…\", as `cairn keys new " +
-                                   name.value() + "` prints it, or run `cairn keys certs " +
-                                   name.value() + "` to give it a certificate");
+    return reader.ErrorAt(table, "client " + Quoted(name.value()) +
+                                     " has no key; write key = \"…\", as `cairn keys new " +
+                                     name.value() + "` prints it, or run `cairn keys certs " +
+                                     name.value() + "` to give it a certificate");
   }
   const Result<api::Role> role = ReadRole(table, reader);
   CAIRN_RETURN_IF_ERROR(role.status());
   const Result<Hash> token = ReadToken(table, reader);
   CAIRN_RETURN_IF_ERROR(token.status());
-  const keys::PublicKey own = key.value().value_or(KeyOfName(name.value()));
-  api::Caller caller{name.value(), role.value(), {}, keys::AuthorOf(own), token.value()};
+  const keys::PublicKey effective_key = key.value().value_or(PlaceholderKey(name.value()));
+  api::Caller caller{name.value(), role.value(), {}, keys::AuthorOf(effective_key), token.value()};
   for (const auto& [setting, list] : kPrefixLists) {
     Result<std::vector<std::string>> prefixes = ReadPrefixes(table, setting, caller, reader);
     CAIRN_RETURN_IF_ERROR(prefixes.status());
     caller.*list = std::move(prefixes).value();
   }
-  return Client{own, std::move(caller)};
+  return Client{effective_key, std::move(caller)};
 }
 
 }  // namespace
 
-keys::PublicKey KeyOfName(const std::string& name) {
+keys::PublicKey PlaceholderKey(const std::string& name) {
   return {chain::Sha256("cairn client " + name).bytes};
 }
 
 Result<std::vector<Client>> ReadClients(const toml::table& root, const TableReader& reader,
-                                        const std::vector<keys::PublicKey>& taken,
+                                        const std::vector<keys::PublicKey>& node_keys,
                                         bool has_authority) {
   std::vector<Client> clients;
   const toml::node* node = root.get("client");
@@ -137,23 +138,24 @@ Result<std::vector<Client>> ReadClients(const toml::table& root, const TableRead
   }
   const toml::array* list = node->as_array();
   if (list == nullptr || list->size() > kMaxClients) {
-    return reader.Wrong(*node, "clients must be given as at most " + std::to_string(kMaxClients) +
-                                   " tables [[client]] (in double brackets)");
+    return reader.ErrorAt(*node, "clients must be given as at most " + std::to_string(kMaxClients) +
+                                     " tables [[client]] (in double brackets)");
   }
-  std::set<keys::PublicKey> keys(taken.begin(), taken.end());
+  std::set<keys::PublicKey> keys(node_keys.begin(), node_keys.end());
   std::set<std::string> names;
   std::set<Hash> tokens;
   for (const toml::node& each : *list) {
     if (!each.is_table()) {
-      return reader.Wrong(each, "a client must be a table [[client]] with name, key and role");
+      return reader.ErrorAt(each, "a client must be a table [[client]] with name, key and role");
     }
     Result<Client> client = ReadClient(*each.as_table(), reader, has_authority);
     CAIRN_RETURN_IF_ERROR(client.status());
     if (!keys.insert(client->key).second || !names.insert(client->caller.name).second ||
-        (!client->caller.token.IsZero() && !tokens.insert(client->caller.token).second)) {
-      return reader.Wrong(each, "client " + Quoted(client->caller.name) +
-                                    " has the same name, key or token as another client; give each "
-                                    "its own (`cairn keys new NAME`)");
+        (!client->caller.token_hash.IsZero() && !tokens.insert(client->caller.token_hash).second)) {
+      return reader.ErrorAt(each,
+                            "client " + Quoted(client->caller.name) +
+                                " has the same name, key or token as another client; give each "
+                                "its own (`cairn keys new NAME`)");
     }
     clients.push_back(std::move(client).value());
   }

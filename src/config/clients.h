@@ -14,11 +14,11 @@ namespace cairn::config {
 /// one of `node_keys`. With `has_authority`, a certificate can replace a client's key or token.
 [[nodiscard]] Result<std::vector<Client>> ReadClients(const toml::table& root,
                                                       const TableReader& reader,
-                                                      const std::vector<keys::PublicKey>& taken,
+                                                      const std::vector<keys::PublicKey>& node_keys,
                                                       bool has_authority);
 
 /// Returns the key that identifies a keyless client in the chain. It is a hash of the name, so
 /// nobody has the matching secret key.
-[[nodiscard]] keys::PublicKey KeyOfName(const std::string& name);
+[[nodiscard]] keys::PublicKey PlaceholderKey(const std::string& name);
 
 }  // namespace cairn::config

@@ -76,14 +76,15 @@ class FileReader : private TableReader {
     }
     const toml::node* cluster = root_.get("cluster");
     if (cluster == nullptr || !cluster->is_table()) {
-      return Wrong(cluster == nullptr ? 0 : cluster->source().begin.line,
-                   "there is no table [cluster]; write [cluster] and below it name = \"cairn\"");
+      return ErrorAt(cluster == nullptr ? 0 : cluster->source().begin.line,
+                     "there is no table [cluster]; write [cluster] and below it name = \"cairn\"");
     }
     const toml::node* nodes = root_.get("node");
     if (nodes == nullptr || !nodes->is_array() || nodes->as_array()->empty()) {
-      return Wrong(nodes == nullptr ? 0 : nodes->source().begin.line,
-                   "there are no nodes; write a table [[node]] (in double brackets) for each, with "
-                   "id, host, client_port and peer_port");
+      return ErrorAt(
+          nodes == nullptr ? 0 : nodes->source().begin.line,
+          "there are no nodes; write a table [[node]] (in double brackets) for each, with "
+          "id, host, client_port and peer_port");
     }
     return Status::Ok();
   }
@@ -92,7 +93,7 @@ class FileReader : private TableReader {
     if (table.get(key) == nullptr) {
       return Status::Ok();
     }
-    const Result<bool> value = Need<bool>(table, "[cluster]", key, "true or false");
+    const Result<bool> value = Require<bool>(table, "[cluster]", key, "true or false");
     if (value.ok()) {
       *flag = value.value();
     }
@@ -105,14 +106,14 @@ class FileReader : private TableReader {
     if (!table.contains(kName)) {
       return Status::Ok();
     }
-    const Result<std::int64_t> seconds = Need<std::int64_t>(table, "[cluster]", kName, "600");
+    const Result<std::int64_t> seconds = Require<std::int64_t>(table, "[cluster]", kName, "600");
     if (!seconds.ok()) {
       return seconds.status();
     }
     if (seconds.value() < 1 || seconds.value() > kDay) {
-      return Wrong(*table.get(kName), std::string(kName) + " is " +
-                                          std::to_string(seconds.value()) +
-                                          "; write a number of 1 to " + std::to_string(kDay));
+      return ErrorAt(*table.get(kName), std::string(kName) + " is " +
+                                            std::to_string(seconds.value()) +
+                                            "; write a number of 1 to " + std::to_string(kDay));
     }
     cluster_.etcd_progress_seconds = static_cast<std::uint32_t>(seconds.value());
     return Status::Ok();
@@ -132,29 +133,29 @@ class FileReader : private TableReader {
       return tls.status();
     }
     tls_ = std::move(tls).value();
-    const Result<std::string> authority = ReadClientAuthority(table, *this, Folder());
+    const Result<std::string> authority = ReadClientCaPath(table, *this, Folder());
     if (!authority.ok()) {
       return authority.status();
     }
     tls_.client_ca = authority.value();
     const Result<std::string> name =
-        Need<std::string>(table, "[cluster]", "name", "\"a name for this cluster\"");
+        Require<std::string>(table, "[cluster]", "name", "\"a name for this cluster\"");
     if (!name.ok()) {
       return name.status();
     }
     if (name.value().empty() || name.value().size() > kMaxNameBytes) {
-      return Wrong(*table.get("name"),
-                   "the name of the cluster has " + std::to_string(name.value().size()) +
-                       " bytes; write one of 1 to " + std::to_string(kMaxNameBytes));
+      return ErrorAt(*table.get("name"),
+                     "the name of the cluster has " + std::to_string(name.value().size()) +
+                         " bytes; write one of 1 to " + std::to_string(kMaxNameBytes));
     }
     cluster_.name = name.value();
     if (table.contains("key")) {
       const Result<std::string> key =
-          Need<std::string>(table, "[cluster]", "key", "\"cairn/…\", which `cairn key` prints");
+          Require<std::string>(table, "[cluster]", "key", "\"cairn/…\", which `cairn key` prints");
       if (!key.ok() || !chain::IsOrigin(key.value())) {
         return key.ok()
-                   ? Wrong(*table.get("key"),
-                           Quoted(key.value()) + " is not a cluster key; `cairn key` prints it")
+                   ? ErrorAt(*table.get("key"),
+                             Quoted(key.value()) + " is not a cluster key; `cairn key` prints it")
                    : key.status();
       }
       cluster_.cluster_key = key.value();
@@ -174,14 +175,15 @@ class FileReader : private TableReader {
   Status ReadNodes() {
     const toml::array& nodes = *root_.get("node")->as_array();
     if (nodes.size() > kMaxNodes) {
-      return Wrong(nodes[kMaxNodes], "there are " + std::to_string(nodes.size()) +
-                                         " nodes; a cluster has 1 to " + std::to_string(kMaxNodes) +
-                                         ", so remove the others");
+      return ErrorAt(nodes[kMaxNodes], "there are " + std::to_string(nodes.size()) +
+                                           " nodes; a cluster has 1 to " +
+                                           std::to_string(kMaxNodes) + ", so remove the others");
     }
     for (const toml::node& node : nodes) {
       if (!node.is_table()) {
-        return Wrong(node, "a node is " + KindOf(node) +
-                               "; write a table [[node]] with id, host, client_port and peer_port");
+        return ErrorAt(node,
+                       "a node is " + DescribeType(node) +
+                           "; write a table [[node]] with id, host, client_port and peer_port");
       }
       if (Status status = ReadNode(*node.as_table()); !status.ok()) {
         return status;
@@ -195,11 +197,11 @@ class FileReader : private TableReader {
   Result<std::int64_t> NeedNumber(const toml::table& table, const char* key, std::int64_t last,
                                   const std::string& example) const {
     const std::string range = "1 to " + std::to_string(last);
-    Result<std::int64_t> number =
-        Need<std::int64_t>(table, "a [[node]]", key, example + " (a whole number, " + range + ")");
+    Result<std::int64_t> number = Require<std::int64_t>(
+        table, "a [[node]]", key, example + " (a whole number, " + range + ")");
     if (number.ok() && (number.value() < 1 || number.value() > last)) {
-      return Wrong(*table.get(key), Quoted(key) + " is " + std::to_string(number.value()) +
-                                        "; write a whole number from " + range);
+      return ErrorAt(*table.get(key), Quoted(key) + " is " + std::to_string(number.value()) +
+                                          "; write a whole number from " + range);
     }
     return number;
   }
@@ -212,7 +214,7 @@ class FileReader : private TableReader {
       return status;
     }
     const auto id = NeedNumber(table, "id", kMaxNodes, "1");
-    const auto host = Need<std::string>(table, "a [[node]]", "host", "\"127.0.0.1\"");
+    const auto host = Require<std::string>(table, "a [[node]]", "host", "\"127.0.0.1\"");
     for (const Status& status : {id.status(), host.status()}) {
       if (!status.ok()) {
         return status;
@@ -229,8 +231,8 @@ class FileReader : private TableReader {
       }
     }
     if (cluster_.Find(node.id) != nullptr) {
-      return Wrong(*table.get("id"), "there are two nodes with id " + std::to_string(node.id) +
-                                         "; give each node a unique id");
+      return ErrorAt(*table.get("id"), "there are two nodes with id " + std::to_string(node.id) +
+                                           "; give each node a unique id");
     }
     if (Status status = CheckHost(*table.get("host"), node.host); !status.ok()) {
       return status;
@@ -244,7 +246,7 @@ class FileReader : private TableReader {
     if (!tls.ok()) {
       return tls.status();
     }
-    node.tls = tls->any() ? tls.value() : tls_;
+    node.tls = tls->enabled() ? tls.value() : tls_;
     node.tls.client_ca = tls_.client_ca;
     Result<std::vector<std::string>> urls = ReadHttpUrls(table, *this);
     if (!urls.ok()) {
@@ -257,15 +259,16 @@ class FileReader : private TableReader {
   }
 
   Status CheckHost(const toml::node& where, const std::string& host) const {
-    if (const std::string plain = PlainHost(host); IsHostName(plain)) {
-      return Wrong(where, "the host " + Quoted(host) +
-                              " is not a plain host name; write host = " + Quoted(plain) +
-                              ", without brackets, and the ports in client_port and peer_port");
+    if (const std::string plain = SuggestBareHost(host); IsValidHost(plain)) {
+      return ErrorAt(where, "the host " + Quoted(host) +
+                                " is not a plain host name; write host = " + Quoted(plain) +
+                                ", without brackets, and the ports in client_port and peer_port");
     }
-    if (!IsHostName(host)) {
-      return Wrong(where, "the host " + Quoted(host) +
-                              " is not an address; write the name or IP address by which the other "
-                              "nodes and the clients reach this node");
+    if (!IsValidHost(host)) {
+      return ErrorAt(where,
+                     "the host " + Quoted(host) +
+                         " is not an address; write the name or IP address by which the other "
+                         "nodes and the clients reach this node");
     }
     return Status::Ok();
   }
@@ -277,16 +280,17 @@ class FileReader : private TableReader {
       return CheckWithoutKeys();
     }
     if (without != cluster_.nodes.end()) {
-      return Wrong(lines_[without->id],
-                   "node " + std::to_string(without->id) +
-                       " has no key, but other nodes have one; write key = \"…\", "
-                       "which `cairn keys show FILE` prints for its key file");
+      return ErrorAt(lines_[without->id],
+                     "node " + std::to_string(without->id) +
+                         " has no key, but other nodes have one; write key = \"…\", "
+                         "which `cairn keys show FILE` prints for its key file");
     }
     std::vector<keys::PublicKey> taken;
     for (const NodeAddress& node : cluster_.nodes) {
       if (std::ranges::find(taken, *node.key) != taken.end()) {
-        return Wrong(lines_[node.id], "node " + std::to_string(node.id) +
-                                          " has the same key as another node; each needs its own");
+        return ErrorAt(lines_[node.id],
+                       "node " + std::to_string(node.id) +
+                           " has the same key as another node; each needs its own");
       }
       taken.push_back(*node.key);
     }
@@ -306,9 +310,9 @@ class FileReader : private TableReader {
 
   Status CheckWithoutKeys() {
     if (const toml::node* clients = root_.get("client"); clients != nullptr) {
-      return Wrong(*clients,
-                   "there are [[client]] tables, but the nodes have no keys; `cairn keys init` "
-                   "creates them");
+      return ErrorAt(*clients,
+                     "there are [[client]] tables, but the nodes have no keys; `cairn keys init` "
+                     "creates them");
     }
     return CheckOpenHosts();
   }
@@ -317,7 +321,7 @@ class FileReader : private TableReader {
   Status CheckOpenHosts() {
     for (const NodeAddress& node : cluster_.nodes) {
       if (!lenient_ && !cluster_.insecure && !IsLoopback(node.host)) {
-        return Wrong(
+        return ErrorAt(
             lines_[node.id],
             "the host " + Quoted(node.host) +
                 " is not a loopback address, and links without keys are accepted; run `cairn keys "
@@ -336,8 +340,8 @@ class FileReader : private TableReader {
   Status CheckHttp() {
     for (const NodeAddress& node : cluster_.nodes) {
       const bool open = node.http_port != 0 || (node.etcd_port != 0 && !cluster_.insecure);
-      if (open && !lenient_ && !IsLoopback(node.host) && !(node.key && node.tls.any())) {
-        return Wrong(lines_[node.id], UnprotectedPortText(node.id, node.http_port != 0));
+      if (open && !lenient_ && !IsLoopback(node.host) && !(node.key && node.tls.enabled())) {
+        return ErrorAt(lines_[node.id], DescribeUnprotectedPort(node.id, node.http_port != 0));
       }
     }
     return Status::Ok();
@@ -350,15 +354,16 @@ class FileReader : private TableReader {
     }
     const toml::node& where = *root_["cluster"]["http_client_ca"].node();
     if (!cluster_.has_keys()) {
-      return Wrong(where,
-                   "http_client_ca needs a cluster with keys, because only that has clients; run "
-                   "`cairn keys init`, or take the line out");
+      return ErrorAt(where,
+                     "http_client_ca needs a cluster with keys, because only that has clients; run "
+                     "`cairn keys init`, or take the line out");
     }
     for (const NodeAddress& node : cluster_.nodes) {
-      if ((node.http_port != 0 || node.etcd_port != 0) && !node.tls.any()) {
-        return Wrong(where, "http_client_ca needs TLS, and node " + std::to_string(node.id) +
-                                " has no certificate; write http_cert and http_key, or run `cairn "
-                                "keys certs`");
+      if ((node.http_port != 0 || node.etcd_port != 0) && !node.tls.enabled()) {
+        return ErrorAt(where,
+                       "http_client_ca needs TLS, and node " + std::to_string(node.id) +
+                           " has no certificate; write http_cert and http_key, or run `cairn "
+                           "keys certs`");
       }
     }
     return Status::Ok();
@@ -378,9 +383,9 @@ class FileReader : private TableReader {
                                        ? "node " + std::to_string(node.id) + " uses "
                                        : "nodes " + std::to_string(place->second) + " and " +
                                              std::to_string(node.id) + " both use ";
-          return Wrong(lines_[node.id], whom + node.host + ":" + std::to_string(port) +
-                                            (place->second == node.id ? " twice" : "") +
-                                            "; the ports on one host must all differ");
+          return ErrorAt(lines_[node.id], whom + node.host + ":" + std::to_string(port) +
+                                              (place->second == node.id ? " twice" : "") +
+                                              "; the ports on one host must all differ");
         }
       }
     }

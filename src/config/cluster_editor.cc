@@ -22,7 +22,7 @@ const toml::table* FindTableWith(const toml::table& root, const char* list, cons
                                  const T& value) {
   for (std::size_t i = 0; root[list][i]; ++i) {
     const toml::node* const written = root[list][i][key].node();
-    if (written != nullptr && ValueOf<T>(*written) == value) {
+    if (written != nullptr && ValueAs<T>(*written) == value) {
       return root[list][i].as_table();
     }
   }
@@ -42,7 +42,7 @@ system::FileDescriptor LockClusterFile(const std::string& path) {
 }
 
 Status ClusterEditor::Open(const std::string& path) {
-  Result<std::string> bytes = ReadText(path);
+  Result<std::string> bytes = ReadTextFile(path);
   Result<toml::table> root =
       bytes.ok() ? ParseToml(bytes.value(), path) : Result<toml::table>(bytes.status());
   CAIRN_RETURN_IF_ERROR(root.status());
@@ -88,7 +88,7 @@ Status ClusterEditor::Set(const toml::table* table, const std::string& key,
   for (const auto& [name, other] : *table) {
     line = std::max<std::size_t>(line, other.source().end.line);
   }
-  inserted_[line] += TextLine(key, value);
+  inserted_[line] += TomlLine(key, value);
   return Status::Ok();
 }
 

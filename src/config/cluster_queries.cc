@@ -59,7 +59,7 @@ std::string AuthorText(const Cluster& cluster, const Author& author) {
   keys::PublicKey begin;
   std::ranges::copy(author.bytes, begin.bytes.begin());
   constexpr std::size_t kWholeCharacters = 20;
-  return begin.Text().substr(0, kWholeCharacters) + "…";
+  return begin.ToBase64().substr(0, kWholeCharacters) + "…";
 }
 
 std::string NodeText(const NodeAddress& node) {

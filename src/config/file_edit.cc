@@ -21,10 +21,10 @@ namespace {
 
 using FileStep = system::FileError::Step;
 
-constexpr std::size_t kMostEditedBytes = 1024 * 1024;
+constexpr std::size_t kMaxTextFileBytes = 1024 * 1024;
 
 /// Converts the text's line endings to CR LF if the original uses them.
-std::string WithEndsOf(const std::string& original, const std::string& text) {
+std::string MatchLineEndings(const std::string& original, const std::string& text) {
   const bool has_cr = original.find('\r') != std::string::npos;
   std::string result;
   for (const char c : text) {
@@ -34,102 +34,102 @@ std::string WithEndsOf(const std::string& original, const std::string& text) {
 }
 
 /// Deletes the partly written file, if one was created, and converts the error to a Status.
-Status DiscardUnwritten(const system::FileError& error) {
+Status DiscardPartialFile(const system::FileError& error) {
   if (error.step != FileStep::kCreate) {
     ::unlink(error.path.c_str());
   }
-  return Status::Other("can't write " + error.path + ": " + std::strerror(error.number));
+  return Status::Other("can't write " + error.path + ": " + std::strerror(error.error_number));
 }
 
 /// Writes a temporary file beside `path`, and renames it over `path` if `approve` succeeds.
-Status ReplaceByDraft(
+Status ReplaceViaTempFile(
     const std::string& path, const std::string& text,
-    const std::function<Status(const std::string& target, const std::string& draft)>& approve) {
+    const std::function<Status(const std::string& target, const std::string& temp_path)>& approve) {
   std::error_code error;
   const std::string target = std::filesystem::canonical(path, error);
   struct stat info{};
   if (error || ::stat(target.c_str(), &info) != 0) {
     return Status::Other("can't replace " + path + ": it is gone");
   }
-  const std::string draft = DraftName(target);
+  const std::string temp_path = TempPathFor(target);
   Status status;
-  const auto failure = system::ReplaceFile(target, draft, text, info.st_mode & 0777, [&] {
-    std::ignore = ::lchown(draft.c_str(), info.st_uid, info.st_gid);  // Best effort.
-    status = approve(target, draft);
+  const auto failure = system::ReplaceFile(target, temp_path, text, info.st_mode & 0777, [&] {
+    std::ignore = ::lchown(temp_path.c_str(), info.st_uid, info.st_gid);  // Best effort.
+    status = approve(target, temp_path);
     return status.ok();
   });
   if (failure.step == FileStep::kCreate || failure.step == FileStep::kWrite) {
-    return DiscardUnwritten(failure);
+    return DiscardPartialFile(failure);
   }
   // Ignore a failed directory sync: on error, callers delete files that the new text refers to.
   if (failure.step == FileStep::kRename) {
-    status = Status::Other("can't replace " + path + ": " + std::strerror(failure.number));
+    status = Status::Other("can't replace " + path + ": " + std::strerror(failure.error_number));
   }
   if (!status.ok()) {
-    ::unlink(draft.c_str());
+    ::unlink(temp_path.c_str());
   }
   return status;
 }
 
 }  // namespace
 
-Result<std::string> ReadText(const std::string& path) {
+Result<std::string> ReadTextFile(const std::string& path) {
   const system::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file.valid()) {
     return Status::Usage("can't read " + path + ": " + std::strerror(errno));
   }
-  Result<std::string> text = system::ReadAll(file.get(), kMostEditedBytes);
+  Result<std::string> text = system::ReadAll(file.get(), kMaxTextFileBytes);
   return text.ok() ? text : Status::Usage("can't read " + path + ": " + text.status().message());
 }
 
-Status CreateText(const std::string& path, const std::string& text, mode_t mode) {
+Status CreateTextFile(const std::string& path, const std::string& text, mode_t mode) {
   const system::FileError error = system::CreateFile(path, text, mode);
-  if (error.number != 0) {
-    return DiscardUnwritten(error);
+  if (error.error_number != 0) {
+    return DiscardPartialFile(error);
   }
-  system::SyncName(path);
+  system::SyncParentDirectory(path);
   return Status::Ok();
 }
 
-std::string DraftName(const std::string& path) {
+std::string TempPathFor(const std::string& path) {
   return path + ".tmp" + std::to_string(static_cast<std::uint32_t>(system::RandomBits()));
 }
 
-Status SaveText(const std::string& path, const std::string& text, std::optional<mode_t> mode) {
-  const std::string draft = DraftName(path);
-  const system::FileError error = system::ReplaceFile(path, draft, text, mode);
+Status SaveTextFile(const std::string& path, const std::string& text, std::optional<mode_t> mode) {
+  const std::string temp_path = TempPathFor(path);
+  const system::FileError error = system::ReplaceFile(path, temp_path, text, mode);
   if (error.step == FileStep::kWrite || error.step == FileStep::kRename) {
-    ::unlink(draft.c_str());
+    ::unlink(temp_path.c_str());
   }
-  return error.number == 0
+  return error.error_number == 0
              ? Status::Ok()
-             : Status::Other("could not write " + path + ": " + std::strerror(error.number) +
+             : Status::Other("could not write " + path + ": " + std::strerror(error.error_number) +
                              ". Check its directory and the free space.");
 }
 
-Status ReplaceText(const std::string& path, const std::string& text) {
-  return ReplaceByDraft(path, text,
-                        [](const std::string&, const std::string&) { return Status::Ok(); });
+Status ReplaceTextFile(const std::string& path, const std::string& text) {
+  return ReplaceViaTempFile(path, text,
+                            [](const std::string&, const std::string&) { return Status::Ok(); });
 }
 
 Status ReplaceClusterFile(const std::string& path, const std::string& text,
-                          const std::string& old) {
-  const Result<std::string> original = ReadText(path);
+                          const std::string& backup_path) {
+  const Result<std::string> original = ReadTextFile(path);
   CAIRN_RETURN_IF_ERROR(original.status());
-  const auto approve = [&](const std::string& target, const std::string& draft) {
+  const auto approve = [&](const std::string& target, const std::string& temp_path) {
     // Keys and certificates are added in separate steps, so the file may still lack some.
-    if (const Result<Cluster> read = LoadClusterToGiveKeys(draft); !read.ok()) {
+    if (const Result<Cluster> read = LoadClusterToGiveKeys(temp_path); !read.ok()) {
       return read.status();
     }
-    if (old.empty() || ::link(target.c_str(), old.c_str()) == 0) {
+    if (backup_path.empty() || ::link(target.c_str(), backup_path.c_str()) == 0) {
       return Status::Ok();
     }
     struct stat info{};  // A file system without hard links gets a copy.
     return errno != EEXIST && ::stat(target.c_str(), &info) == 0
-               ? CreateText(old, original.value(), info.st_mode & 0777)
+               ? CreateTextFile(backup_path, original.value(), info.st_mode & 0777)
                : Status::Other("can't replace " + path + ": " + std::strerror(errno));
   };
-  return ReplaceByDraft(path, WithEndsOf(original.value(), text), approve);
+  return ReplaceViaTempFile(path, MatchLineEndings(original.value(), text), approve);
 }
 
 }  // namespace cairn::config

@@ -10,7 +10,7 @@
 #include "base/common/printable.h"
 #include "base/system/home.h"
 #include "base/system/ownership.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/host.h"
@@ -21,34 +21,34 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string Normal(const std::string& path) {
+std::string NormalizePath(const std::string& path) {
   std::error_code error;
   const fs::path absolute = fs::absolute(path, error);
   return error ? path : absolute.lexically_normal().string();
 }
 
-Result<std::string> NamedFile(const std::string& path) {
-  if (system::IsMissingSecret(path)) {
+Result<std::string> ResolveExplicitFile(const std::string& path) {
+  if (system::IsSecretGivenAsPath(path)) {
     return Status::Usage(std::string("there is no cluster file ") + kHiddenSecret +
                          "; --config and CAIRN_CONFIG take the path of a cluster file");
   }
-  const Result<std::string> meant = system::ExpandHome(path);
-  return meant.ok() ? Result<std::string>(Normal(meant.value())) : meant;
+  const Result<std::string> expanded = system::ExpandHome(path);
+  return expanded.ok() ? Result<std::string>(NormalizePath(expanded.value())) : expanded;
 }
 
 /// Returns an empty string if the directory is unknown.
-std::string ProgramDirectory() {
+std::string BinaryDirectory() {
   std::error_code error;
-  const fs::path program = fs::read_symlink("/proc/self/exe", error);
-  return error ? std::string() : program.parent_path().string();
+  const fs::path binary = fs::read_symlink("/proc/self/exe", error);
+  return error ? std::string() : binary.parent_path().string();
 }
 
-std::string ConfigVariable() {
+std::string ConfigPathFromEnv() {
   const char* variable = std::getenv("CAIRN_CONFIG");
   return variable == nullptr ? "" : variable;
 }
 
-bool IsDevOf(const RunningDev& dev, const fs::path& directory) {
+bool DevBelongsTo(const RunningDev& dev, const fs::path& directory) {
   std::error_code error;
   return fs::equivalent(dev.started_in, directory, error) ||
          fs::equivalent(dev.folder, directory, error) ||
@@ -63,33 +63,33 @@ Result<std::string> OnlyDevFile(const std::vector<std::string>& files) {
                              text::JoinWords(files, "or") + " with --config FILE or CAIRN_CONFIG");
 }
 
-bool ShareAnAddress(const Cluster& one, const Cluster& other) {
-  return std::ranges::any_of(one.nodes, [&other](const NodeAddress& node) {
-    return std::ranges::any_of(other.nodes, [&node](const NodeAddress& its) {
-      return its.host == node.host && its.client_port == node.client_port;
+bool ShareAddress(const Cluster& cluster, const Cluster& other) {
+  return std::ranges::any_of(cluster.nodes, [&other](const NodeAddress& node) {
+    return std::ranges::any_of(other.nodes, [&node](const NodeAddress& other_node) {
+      return other_node.host == node.host && other_node.client_port == node.client_port;
     });
   });
 }
 
 /// Two files that share a node's key describe the same cluster.
-bool ShareAKey(const Cluster& one, const Cluster& other) {
-  return std::ranges::any_of(one.nodes, [&other](const NodeAddress& node) {
-    const NodeAddress* const its = other.Find(node.id);
-    return node.key && its != nullptr && its->key == node.key;
+bool ShareNodeKey(const Cluster& cluster, const Cluster& other) {
+  return std::ranges::any_of(cluster.nodes, [&other](const NodeAddress& node) {
+    const NodeAddress* const other_node = other.Find(node.id);
+    return node.key && other_node != nullptr && other_node->key == node.key;
   });
 }
 
 /// Recognizes a checkout's data/cluster.toml, through which older releases reach a `cairn dev`.
-bool IsDefaultOfAClone(const Cluster& file) {
-  return fs::path(file.path).parent_path().filename() == "data" && !HasMark(file.path, kInitMark) &&
-         !file.has_keys();
+bool IsCheckoutDefault(const Cluster& file) {
+  return fs::path(file.path).parent_path().filename() == "data" &&
+         !StartsWithMarker(file.path, kInitMarker) && !file.has_keys();
 }
 
 /// Like OnlyDevFile for instances in other directories. Fails if this directory has a stopped one.
 Result<std::string> DevFileElsewhere(const std::vector<std::string>& files,
-                                     const fs::path& working) {
-  for (const fs::path& folder : {working / kDevFolder, working}) {
-    if (!system::IsOfAStranger(folder) && HasMark(folder / "cluster.toml", kDevMark)) {
+                                     const fs::path& working_dir) {
+  for (const fs::path& folder : {working_dir / kDevFolder, working_dir}) {
+    if (!system::IsUntrustedPath(folder) && StartsWithMarker(folder / "cluster.toml", kDevMarker)) {
       return Status::Unavailable("no `cairn dev` is running in " + folder.string() +
                                  "; start it again, or choose " + text::JoinWords(files, "or") +
                                  " with --config FILE or CAIRN_CONFIG");
@@ -99,14 +99,15 @@ Result<std::string> DevFileElsewhere(const std::vector<std::string>& files,
 }
 
 /// Applies the rules of FindClusterFileForClient to the file that the search found.
-Result<std::string> FileOrDevToAsk(const Cluster& file, const std::string& working) {
+Result<std::string> ResolveDevConflicts(const Cluster& file, const std::string& working_dir) {
   const NodeAddress& first = file.nodes.front();
   const bool has_default_ports =
       IsLoopback(first.host) && first.client_port == kBaseClientPort + first.id;
-  const bool is_clone = IsDefaultOfAClone(file);
-  const bool is_taken = (is_clone || HasMark(file.path, kInitMark)) && !file.has_keys() &&
-                        IsLoopback(first.host) &&
-                        IsPortOfAnotherUser(first.client_port, fs::path(file.path).parent_path());
+  const bool is_checkout_default = IsCheckoutDefault(file);
+  const bool is_taken =
+      (is_checkout_default || StartsWithMarker(file.path, kInitMarker)) && !file.has_keys() &&
+      IsLoopback(first.host) &&
+      IsPortClaimedByOtherUser(first.client_port, fs::path(file.path).parent_path());
   std::error_code error;
   const bool may_run = !is_taken && fs::exists(DefaultDataDirectory(file, first.id), error);
   Status conflict =
@@ -116,20 +117,21 @@ Result<std::string> FileOrDevToAsk(const Cluster& file, const std::string& worki
                : Status::Ok();
   std::vector<std::string> here;
   std::vector<std::string> elsewhere;
-  for (const RunningDev& dev : RunningDevs(working)) {
+  for (const RunningDev& dev : FindRunningDevs(working_dir)) {
     const bool is_same = fs::equivalent(dev.file(), file.path, error);
-    if (is_same && (!is_clone || IsDevOf(dev, working))) {
+    if (is_same && (!is_checkout_default || DevBelongsTo(dev, working_dir))) {
       return file.path;
     }
     const Result<Cluster> running = LoadCluster(dev.file());
-    if (is_same || !running.ok() || ShareAKey(file, running.value())) {
+    if (is_same || !running.ok() || ShareNodeKey(file, running.value())) {
       continue;
     }
-    const bool overlaps = ShareAnAddress(file, running.value());
-    const bool has_moved = has_default_ports && !dev.is_local && HasMark(dev.file(), kDevMark);
-    if (IsDevOf(dev, working) && (overlaps || has_moved)) {
+    const bool overlaps = ShareAddress(file, running.value());
+    const bool has_moved =
+        has_default_ports && !dev.is_local && StartsWithMarker(dev.file(), kDevMarker);
+    if (DevBelongsTo(dev, working_dir) && (overlaps || has_moved)) {
       here.push_back(dev.file());
-    } else if (is_clone && !dev.is_local && (overlaps || (has_moved && !may_run))) {
+    } else if (is_checkout_default && !dev.is_local && (overlaps || (has_moved && !may_run))) {
       elsewhere.push_back(dev.file());
     } else if (overlaps) {
       conflict =
@@ -138,44 +140,45 @@ Result<std::string> FileOrDevToAsk(const Cluster& file, const std::string& worki
     }
   }
   if (!here.empty() || !elsewhere.empty()) {
-    return here.empty() ? DevFileElsewhere(elsewhere, working) : OnlyDevFile(here);
+    return here.empty() ? DevFileElsewhere(elsewhere, working_dir) : OnlyDevFile(here);
   }
   return conflict.ok() ? Result<std::string>(file.path) : conflict;
 }
 
 }  // namespace
 
-bool HasMark(const std::string& path, std::string_view mark) {
+bool StartsWithMarker(const std::string& path, std::string_view marker) {
   std::error_code error;
-  std::string begin(mark.size(), '\0');
+  std::string begin(marker.size(), '\0');
   if (fs::is_regular_file(path, error)) {
     std::ifstream(path).read(begin.data(), static_cast<std::streamsize>(begin.size()));
   }
-  return begin == mark;
+  return begin == marker;
 }
 
-Result<std::string> SearchClusterFile(const SearchPlaces& places) {
+Result<std::string> SearchClusterFile(const SearchPaths& paths) {
   std::vector<std::string> local_here;
   std::vector<std::string> shared_here;
   std::vector<std::string> local_elsewhere;
   std::vector<std::string> shared_elsewhere;
-  for (const RunningDev& dev : RunningDevs(places.working)) {
-    (IsDevOf(dev, places.working) ? (dev.is_local ? local_here : shared_here)
-                                  : (dev.is_local ? local_elsewhere : shared_elsewhere))
+  for (const RunningDev& dev : FindRunningDevs(paths.working_dir)) {
+    (DevBelongsTo(dev, paths.working_dir) ? (dev.is_local ? local_here : shared_here)
+                                          : (dev.is_local ? local_elsewhere : shared_elsewhere))
         .push_back(dev.file());
   }
   if (!local_here.empty()) {
     return OnlyDevFile(local_here);
   }
-  const std::string beside = Normal(places.working + "/cluster.toml");
-  if (system::IsOfAStranger(beside)) {
+  const std::string beside = NormalizePath(paths.working_dir + "/cluster.toml");
+  if (system::IsUntrustedPath(beside)) {
     return Status::Usage(beside +
                          " belongs to another user, and everybody may write its folder; if you "
                          "trust it, name it with --config FILE or CAIRN_CONFIG");
   }
-  std::vector<std::string> files = {beside, Normal(places.working + "/data/cluster.toml")};
-  if (!places.program.empty()) {
-    files.push_back(Normal(places.program + "/../data/cluster.toml"));
+  std::vector<std::string> files = {beside,
+                                    NormalizePath(paths.working_dir + "/data/cluster.toml")};
+  if (!paths.binary_dir.empty()) {
+    files.push_back(NormalizePath(paths.binary_dir + "/../data/cluster.toml"));
   }
   std::error_code error;
   for (const std::string& file : files) {
@@ -184,38 +187,39 @@ Result<std::string> SearchClusterFile(const SearchPlaces& places) {
     }
   }
   if (!shared_here.empty() || !shared_elsewhere.empty()) {
-    return shared_here.empty() ? DevFileElsewhere(shared_elsewhere, places.working)
+    return shared_here.empty() ? DevFileElsewhere(shared_elsewhere, paths.working_dir)
                                : OnlyDevFile(shared_here);
   }
   // If this user can't access the folder, return the path anyway: reading it reports the reason.
-  if (fs::exists(places.system_file, error) || error == std::errc::permission_denied) {
-    return places.system_file;
+  if (fs::exists(paths.system_file, error) || error == std::errc::permission_denied) {
+    return paths.system_file;
   }
   return Status::Usage(
       "there is no cluster file: looked for " + beside + ", " + files[1] +
-      ", a running `cairn dev` and " + places.system_file +
+      ", a running `cairn dev` and " + paths.system_file +
       "; create one with `cairn init`, or name one with --config FILE or CAIRN_CONFIG" +
       (local_elsewhere.empty() ? ""
                                : " (a `cairn dev` of another directory uses " +
                                      text::JoinWords(local_elsewhere, "and another one") + ")"));
 }
 
-bool IsClusterFileNamed(const std::string& flag) {
-  return !flag.empty() || !ConfigVariable().empty();
+bool IsClusterFileExplicit(const std::string& flag) {
+  return !flag.empty() || !ConfigPathFromEnv().empty();
 }
 
 Result<std::string> FindClusterFile(const std::string& flag) {
-  return IsClusterFileNamed(flag) ? NamedFile(flag.empty() ? ConfigVariable() : flag)
-                                  : SearchClusterFile({Normal("."), ProgramDirectory()});
+  return IsClusterFileExplicit(flag)
+             ? ResolveExplicitFile(flag.empty() ? ConfigPathFromEnv() : flag)
+             : SearchClusterFile({NormalizePath("."), BinaryDirectory()});
 }
 
-Result<std::string> FindClusterFileToAsk(const std::string& flag) {
+Result<std::string> FindClusterFileForClient(const std::string& flag) {
   Result<std::string> found = FindClusterFile(flag);
-  if (!found.ok() || IsClusterFileNamed(flag)) {
+  if (!found.ok() || IsClusterFileExplicit(flag)) {
     return found;
   }
   const Result<Cluster> file = LoadCluster(found.value());
-  return file.ok() ? FileOrDevToAsk(file.value(), Normal(".")) : found;
+  return file.ok() ? ResolveDevConflicts(file.value(), NormalizePath(".")) : found;
 }
 
 std::string DefaultDataDirectory(const Cluster& cluster, NodeId id) {

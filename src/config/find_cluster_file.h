@@ -17,33 +17,33 @@
 namespace cairn::config {
 
 /// The start of a file written by `cairn init`.
-inline constexpr std::string_view kInitMark = "# Written by `cairn init`.";
+inline constexpr std::string_view kInitMarker = "# Written by `cairn init`.";
 /// The start of a file written by `cairn dev`.
-inline constexpr std::string_view kDevMark = "# Written by `cairn dev`.";
+inline constexpr std::string_view kDevMarker = "# Written by `cairn dev`.";
 /// By default, node N has this client port plus N.
 inline constexpr unsigned kBaseClientPort = 5000;
 inline constexpr char kSystemClusterFile[] = "/etc/cairn/cluster.toml";
 
 /// The absolute paths from which the search starts.
-struct SearchPlaces {
-  std::string working;
-  std::string program = {};  ///< Empty if unknown.
+struct SearchPaths {
+  std::string working_dir;
+  std::string binary_dir = {};  ///< Empty if unknown.
   std::string system_file = kSystemClusterFile;
 };
 
 /// Applies the search order. Returns kUsage if there is no match, or if several `cairn dev` tie.
-[[nodiscard]] Result<std::string> SearchClusterFile(const SearchPlaces& places);
+[[nodiscard]] Result<std::string> SearchClusterFile(const SearchPaths& paths);
 
 /// Returns true if the file starts with `marker`, such as kInitMarker or kDevMarker.
-[[nodiscard]] bool HasMark(const std::string& path, std::string_view mark);
+[[nodiscard]] bool StartsWithMarker(const std::string& path, std::string_view marker);
 
 /// Returns true if `flag` or $CAIRN_CONFIG specifies the file.
-[[nodiscard]] bool IsClusterFileNamed(const std::string& flag);
+[[nodiscard]] bool IsClusterFileExplicit(const std::string& flag);
 
 /// Like FindClusterFile, but handles a `cairn dev` of another cluster that listens at an address of
 /// the file found by the search. Returns that `cairn dev`'s file if it was started in this
 /// directory, or if the search found a checkout's default file; otherwise returns kUsage. A `cairn
 /// dev` in a terminal that fell back to free ports is treated as if it had the default ports.
-[[nodiscard]] Result<std::string> FindClusterFileToAsk(const std::string& flag);
+[[nodiscard]] Result<std::string> FindClusterFileForClient(const std::string& flag);
 
 }  // namespace cairn::config

@@ -24,7 +24,7 @@ bool IsLoopback(const std::string& host) {
   return inet_pton(AF_INET6, host.c_str(), &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6);
 }
 
-bool IsHostName(const std::string& host) {
+bool IsValidHost(const std::string& host) {
   const auto allowed = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '-' || c == ':' ||
            c == '_' || c == '%';
@@ -33,7 +33,7 @@ bool IsHostName(const std::string& host) {
          std::all_of(host.begin(), host.end(), allowed);
 }
 
-std::string PlainHost(const std::string& host) {
+std::string SuggestBareHost(const std::string& host) {
   const bool brackets = host.starts_with("[") && host.find(']') != std::string::npos;
   if (brackets) {
     return host.substr(1, host.find(']') - 1);

@@ -15,7 +15,7 @@ namespace cairn::config {
 namespace {
 
 /// Returns nullopt unless the URL has the form http[s]://host[:port][/path].
-std::optional<std::string> PlainUrl(const std::string& url) {
+std::optional<std::string> NormalizeUrl(const std::string& url) {
   const std::size_t begin = std::min(url.find("://"), url.size()) + 3;
   const std::size_t end = std::min(url.find('/', begin), url.size());
   std::string origin = text::Lower(url.substr(0, end));
@@ -38,17 +38,17 @@ std::optional<std::string> PlainUrl(const std::string& url) {
   const std::string path = url.substr(end, url.find_last_not_of('/') + 1 - end);
   const bool plain = std::ranges::all_of(
       path, [](unsigned char c) { return std::isgraph(c) != 0 && c != '?' && c != '#'; });
-  if (!plain || !IsHostName(ipv6 ? PlainHost(host) : host) ||
+  if (!plain || !IsValidHost(ipv6 ? SuggestBareHost(host) : host) ||
       ipv6 != (host.find(':') != std::string::npos)) {
     return std::nullopt;
   }
   return origin + (port == standard ? "" : ":" + std::to_string(port)) + path;
 }
 
-std::string PathFrom(const std::string& folder, const std::string& path) {
+std::string ResolvePath(const std::string& folder, const std::string& path) {
   // Ignore errors: the path may be for another machine, and the node that needs it will report it.
-  const Result<std::string> meant = system::ExpandHome(path, folder);
-  return std::filesystem::path(folder) / (meant.ok() ? meant.value() : path);
+  const Result<std::string> expanded = system::ExpandHome(path, folder);
+  return std::filesystem::path(folder) / (expanded.ok() ? expanded.value() : path);
 }
 
 }  // namespace
@@ -61,21 +61,21 @@ Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string&
   }
   for (const auto& [key, file] :
        {std::pair("http_cert", &files.certificate), std::pair("http_key", &files.key)}) {
-    const Result<std::string> path = reader.Need<std::string>(table, name, key, "\"http.pem\"");
+    const Result<std::string> path = reader.Require<std::string>(table, name, key, "\"http.pem\"");
     CAIRN_RETURN_IF_ERROR(path.status());
-    *file = PathFrom(folder, path.value());
+    *file = ResolvePath(folder, path.value());
   }
   return files;
 }
 
-Result<std::string> ReadClientAuthority(const toml::table& table, const TableReader& reader,
-                                        const std::string& folder) {
+Result<std::string> ReadClientCaPath(const toml::table& table, const TableReader& reader,
+                                     const std::string& folder) {
   if (!table.contains("http_client_ca")) {
     return std::string();
   }
   Result<std::string> path =
-      reader.Need<std::string>(table, "[cluster]", "http_client_ca", "\"certs/ca.pem\"");
-  return path.ok() ? Result<std::string>(PathFrom(folder, path.value())) : path;
+      reader.Require<std::string>(table, "[cluster]", "http_client_ca", "\"certs/ca.pem\"");
+  return path.ok() ? Result<std::string>(ResolvePath(folder, path.value())) : path;
 }
 
 Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const TableReader& reader) {
@@ -86,24 +86,25 @@ Result<std::vector<std::string>> ReadHttpUrls(const toml::table& table, const Ta
   }
   const std::string advice = "; write http_urls = [\"https://db1.example.org\"]";
   if (!list->is_array()) {
-    return reader.Wrong(*list, "the value of \"http_urls\" is " + KindOf(*list) + advice);
+    return reader.ErrorAt(*list, "the value of \"http_urls\" is " + DescribeType(*list) + advice);
   }
   if (!table.contains("http_port")) {
-    return reader.Wrong(*list, "the node has http_urls but serves no HTTP; write http_port = 8001");
+    return reader.ErrorAt(*list,
+                          "the node has http_urls but serves no HTTP; write http_port = 8001");
   }
   for (const toml::node& each : *list->as_array()) {
     const std::optional<std::string> text = each.value_exact<std::string>();
-    std::optional<std::string> url = PlainUrl(text.value_or(""));
+    std::optional<std::string> url = NormalizeUrl(text.value_or(""));
     if (!url) {
-      return reader.Wrong(
-          each, (text ? Quoted(*text) : KindOf(each)) + " is not a valid page URL" + advice);
+      return reader.ErrorAt(
+          each, (text ? Quoted(*text) : DescribeType(each)) + " is not a valid page URL" + advice);
     }
     urls.push_back(*std::move(url));
   }
   return urls;
 }
 
-std::string UnprotectedPortText(NodeId node, bool is_http_port) {
+std::string DescribeUnprotectedPort(NodeId node, bool is_http_port) {
   return "HTTP is served beyond loopback addresses only with keys and a certificate; run "
          "`cairn keys init` and write http_cert and http_key (`cairn keys certs` does that), "
          "or take " +

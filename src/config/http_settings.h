@@ -18,9 +18,9 @@ namespace cairn::config {
                                                   const std::string& folder);
 
 /// Returns the path in `http_client_ca`, or an empty string if the table has none.
-[[nodiscard]] Result<std::string> ReadClientAuthority(const toml::table& table,
-                                                      const TableReader& reader,
-                                                      const std::string& folder);
+[[nodiscard]] Result<std::string> ReadClientCaPath(const toml::table& table,
+                                                   const TableReader& reader,
+                                                   const std::string& folder);
 
 /// Returns a node's `http_urls` as a browser normalizes them: scheme and host in lower case, and no
 /// default port or trailing slash.
@@ -28,6 +28,6 @@ namespace cairn::config {
                                                             const TableReader& reader);
 
 /// Explains why the node's http_port or etcd_port is not allowed on a non-loopback address.
-[[nodiscard]] std::string UnprotectedPortText(NodeId node, bool is_http_port);
+[[nodiscard]] std::string DescribeUnprotectedPort(NodeId node, bool is_http_port);
 
 }  // namespace cairn::config

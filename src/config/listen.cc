@@ -7,7 +7,7 @@
 namespace cairn::config {
 
 bool IsUnprotected(const NodeAddress& node, const std::string& host) {
-  return !IsLoopback(host) && !(node.key && node.tls.any());
+  return !IsLoopback(host) && !(node.key && node.tls.enabled());
 }
 
 bool AcceptsPlainLinks(const Cluster& cluster) {
@@ -24,7 +24,7 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
   }
   const std::string flag = "--listen " + text::Quote(listen);
   if (listen != "0.0.0.0" && listen != "::" &&
-      (!IsHostName(listen) || !PlainHost(listen).empty())) {
+      (!IsValidHost(listen) || !SuggestBareHost(listen).empty())) {
     return Status::Usage(
         flag +
         " is not an address; write an address of this machine, without brackets and port, or "
@@ -41,7 +41,7 @@ Status CheckListen(const Cluster& cluster, NodeId self, const std::string& liste
   if ((node.http_port != 0 || (node.etcd_port != 0 && !cluster.insecure)) &&
       IsUnprotected(node, listen)) {
     return Status::Usage(flag + " is not a loopback address, and " +
-                         UnprotectedPortText(self, node.http_port != 0));
+                         DescribeUnprotectedPort(self, node.http_port != 0));
   }
   return Status::Ok();
 }

@@ -31,11 +31,11 @@ std::string ListLine(const std::string& name, const std::vector<std::string>& te
 /// Writes paths below the cluster file's folder as relative, so that they work on other machines.
 std::string PathLine(const std::string& name, const std::string& path, const Cluster& file) {
   const std::string folder = std::filesystem::path(file.path).parent_path().string() + "/";
-  return TextLine(name, path.starts_with(folder) ? path.substr(folder.size()) : path);
+  return TomlLine(name, path.starts_with(folder) ? path.substr(folder.size()) : path);
 }
 
 std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
-  return tls.any()
+  return tls.enabled()
              ? PathLine("http_cert", tls.certificate, file) + PathLine("http_key", tls.key, file)
              : "";
 }
@@ -51,7 +51,7 @@ keys::TlsFiles SharedTls(const Cluster& file) {
 
 std::string NodeSection(const NodeAddress& node, const Cluster& file, bool shares_tls) {
   std::string text = "\n[[node]]\nid = " + std::to_string(node.id) + "\n" +
-                     TextLine("host", node.host) + PortLine("client_port", node.client_port) +
+                     TomlLine("host", node.host) + PortLine("client_port", node.client_port) +
                      PortLine("peer_port", node.peer_port);
   const bool may_serve = MayServeHttp(node, file);
   for (const auto& [name, port, is_served] :
@@ -67,17 +67,17 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
     text += ListLine("http_urls", node.http_urls);
   }
   if (node.key) {
-    text += TextLine("key", node.key->Text());
+    text += TomlLine("key", node.key->ToBase64());
   }
   return shares_tls ? text : text + TlsLines(node.tls, file);
 }
 
 std::string ClientSection(const Client& client) {
   const api::Caller& caller = client.caller;
-  return "\n[[client]]\n" + TextLine("name", caller.name) +
-         (client.key == KeyOfName(caller.name) ? "" : TextLine("key", client.key.Text())) +
-         TextLine("role", api::NameOf(caller.role)) + PrefixLines(caller) +
-         (caller.token.IsZero() ? "" : TextLine("token_sha256", caller.token.Hex()));
+  return "\n[[client]]\n" + TomlLine("name", caller.name) +
+         (client.key == PlaceholderKey(caller.name) ? "" : TomlLine("key", client.key.ToBase64())) +
+         TomlLine("role", api::NameOf(caller.role)) + PrefixLines(caller) +
+         (caller.token_hash.IsZero() ? "" : TomlLine("token_sha256", caller.token_hash.Hex()));
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ std::string TomlString(std::string_view text) {
   for (const char letter : text) {
     const auto byte = static_cast<unsigned char>(letter);
     if (byte < ' ' || byte == 0x7f) {
-      quoted += "\\u00" + HexOf({&letter, 1});
+      quoted += "\\u00" + HexEncode({&letter, 1});
       continue;
     }
     if (letter == '"' || letter == '\\') {
@@ -98,7 +98,7 @@ std::string TomlString(std::string_view text) {
   return quoted + "\"";
 }
 
-std::string TextLine(const std::string& name, std::string_view text) {
+std::string TomlLine(const std::string& name, std::string_view text) {
   return name + " = " + TomlString(text) + "\n";
 }
 
@@ -126,7 +126,7 @@ Status CheckSameRights(const Cluster& file, const api::Caller& caller, const std
 
 bool MayServeHttp(const NodeAddress& node, const Cluster& file) {
   const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
-  return !needs_tls || (node.key && (SharedTls(file).any() || node.tls.any()));
+  return !needs_tls || (node.key && (SharedTls(file).enabled() || node.tls.enabled()));
 }
 
 bool MayServeEtcd(const NodeAddress& node, const Cluster& file) {
@@ -138,10 +138,10 @@ bool MayServeEtcd(const NodeAddress& node, const Cluster& file) {
 }
 
 std::string FormatNode(const NodeAddress& node, const Cluster& file) {
-  return NodeSection(node, file, SharedTls(file).any());
+  return NodeSection(node, file, SharedTls(file).enabled());
 }
 
-Hash DigestOfClients(const Cluster& file) {
+Hash ClientsDigest(const Cluster& file) {
   std::set<std::string> tables;
   for (const Client& client : file.clients) {
     tables.insert(ClientSection(client));
@@ -153,7 +153,7 @@ Hash DigestOfClients(const Cluster& file) {
   return chain::Sha256(text);
 }
 
-api::AccessRules AccessRulesOf(const Cluster& file) {
+api::AccessRules BuildAccessRules(const Cluster& file) {
   api::AccessRules rules;
   for (const Client& client : file.clients) {
     rules["client \"" + client.caller.name + "\""] = chain::Sha256(ClientSection(client));
@@ -164,7 +164,7 @@ api::AccessRules AccessRulesOf(const Cluster& file) {
   return rules;
 }
 
-Member MemberOf(const NodeAddress& node) {
+Member ToMember(const NodeAddress& node) {
   return {.id = node.id,
           .address = {.host = node.host,
                       .client_port = node.client_port,
@@ -174,13 +174,13 @@ Member MemberOf(const NodeAddress& node) {
                       .key = node.key ? node.key->bytes : LinkKey{}}};
 }
 
-std::vector<Member> TableEntriesOf(const Cluster& file) {
+std::vector<Member> ToMemberEntries(const Cluster& file) {
   std::vector<Member> entries(file.nodes.size());
-  std::ranges::transform(file.nodes, entries.begin(), MemberOf);
+  std::ranges::transform(file.nodes, entries.begin(), ToMember);
   return entries;
 }
 
-NodeAddress AddressOf(const Member& member) {
+NodeAddress ToNodeAddress(const Member& member) {
   const MemberAddress& address = member.address;
   NodeAddress node{.id = member.id,
                    .host = address.host,
@@ -194,34 +194,35 @@ NodeAddress AddressOf(const Member& member) {
   return node;
 }
 
-std::vector<NodeId> FoundersOf(const Members& members) {
+std::vector<NodeId> InitialMemberIds(const Members& members) {
   std::set<NodeId> ids;
-  for (const Member& member : members.all) {
-    if (member.admitted == 0) {
+  for (const Member& member : members.entries) {
+    if (member.added_slot == 0) {
       ids.insert(member.id);
     }
   }
   for (const FormerMember& former : members.former) {
-    if (former.member.admitted == 0) {
+    if (former.member.added_slot == 0) {
       ids.insert(former.member.id);
     }
   }
   return {ids.begin(), ids.end()};
 }
 
-bool HasChanged(const Members& members) {
+bool HasMembershipChanged(const Members& members) {
   return std::ranges::any_of(members.former, &FormerMember::removed) ||
-         std::ranges::any_of(members.all, [](const Member& each) { return each.admitted != 0; });
+         std::ranges::any_of(members.entries,
+                             [](const Member& each) { return each.added_slot != 0; });
 }
 
 const NodeAddress* OverridingEntry(const Members& members, NodeId node, const Cluster& file) {
-  return members.IsUntouched(node) ? file.Find(node) : nullptr;
+  return members.HasOriginalEntry(node) ? file.Find(node) : nullptr;
 }
 
-std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file) {
+std::vector<NodeAddress> ResolveNodes(const Members& members, const Cluster& file) {
   std::vector<NodeAddress> nodes;
-  for (const Member& member : members.all) {
-    NodeAddress node = AddressOf(member);
+  for (const Member& member : members.entries) {
+    NodeAddress node = ToNodeAddress(member);
     const NodeAddress* const listed = file.Find(member.id);
     if (listed != nullptr && node.host.empty()) {
       node = *listed;
@@ -254,9 +255,9 @@ std::string WildcardWarning(const std::vector<Client>& clients) {
 
 std::string FormatCluster(const Cluster& file, const Members& members,
                           const std::string& cluster_key) {
-  std::string text = "[cluster]\n" + TextLine("name", file.name);
+  std::string text = "[cluster]\n" + TomlLine("name", file.name);
   if (!cluster_key.empty()) {
-    text += TextLine("key", cluster_key);
+    text += TomlLine("key", cluster_key);
   }
   text += file.allow_faults ? "allow_faults = true\n" : "";
   text += file.insecure ? "insecure = true\n" : "";
@@ -269,8 +270,8 @@ std::string FormatCluster(const Cluster& file, const Members& members,
   if (const std::string& authority = file.nodes.front().tls.client_ca; !authority.empty()) {
     text += PathLine("http_client_ca", authority, file);
   }
-  for (const NodeAddress& node : NodesOf(members, file)) {
-    text += NodeSection(node, file, shared.any());
+  for (const NodeAddress& node : ResolveNodes(members, file)) {
+    text += NodeSection(node, file, shared.enabled());
   }
   for (const Client& client : file.clients) {
     text += ClientSection(client);

@@ -11,16 +11,16 @@
 namespace cairn::config {
 
 /// Returns the node as a voter with any incarnation.
-[[nodiscard]] Member MemberOf(const NodeAddress& node);
+[[nodiscard]] Member ToMember(const NodeAddress& node);
 /// Converts all nodes of the file, in ascending order of id.
-[[nodiscard]] std::vector<Member> TableEntriesOf(const Cluster& file);
-[[nodiscard]] NodeAddress AddressOf(const Member& member);
+[[nodiscard]] std::vector<Member> ToMemberEntries(const Cluster& file);
+[[nodiscard]] NodeAddress ToNodeAddress(const Member& member);
 
 /// Returns the ids in the first table, in ascending order, as far as `members` remembers them.
-[[nodiscard]] std::vector<NodeId> FoundersOf(const Members& members);
+[[nodiscard]] std::vector<NodeId> InitialMemberIds(const Members& members);
 /// Returns true if a member was ever added or removed. A node with an empty directory then needs
 /// the cluster key in its file, because the file's nodes no longer determine the genesis block.
-[[nodiscard]] bool HasChanged(const Members& members);
+[[nodiscard]] bool HasMembershipChanged(const Members& members);
 
 /// Returns the file's entry for the node if it overrides the table's entry, otherwise null. An
 /// original table entry only reflects the first leader's file, and another file may specify a
@@ -30,12 +30,12 @@ namespace cairn::config {
 
 /// Returns the members in ascending order, completed from the file with certificates, URLs and keys
 /// that were added later. Omits members for which neither source has an address.
-[[nodiscard]] std::vector<NodeAddress> NodesOf(const Members& members, const Cluster& file);
+[[nodiscard]] std::vector<NodeAddress> ResolveNodes(const Members& members, const Cluster& file);
 
 /// Returns the text as a TOML string, in quotes.
 [[nodiscard]] std::string TomlString(std::string_view text);
 /// Returns the TOML line that sets `name` to this text.
-[[nodiscard]] std::string TextLine(const std::string& name, std::string_view text);
+[[nodiscard]] std::string TomlLine(const std::string& name, std::string_view text);
 /// Returns a TOML line for each prefix list. Prefixes are sorted, so equal rights give equal text.
 [[nodiscard]] std::string PrefixLines(api::Caller caller);
 /// Returns kUsage if `role` or `prefix_lines` is not empty and differs from what the client has.
@@ -50,9 +50,9 @@ namespace cairn::config {
 [[nodiscard]] std::string FormatNode(const NodeAddress& node, const Cluster& file);
 
 /// Returns a digest of all [[client]] tables that does not depend on their order or layout.
-[[nodiscard]] Hash DigestOfClients(const Cluster& file);
+[[nodiscard]] Hash ClientsDigest(const Cluster& file);
 /// Returns one rule for each [[client]] table, and one for `plain_links` if that is set.
-[[nodiscard]] api::AccessRules AccessRulesOf(const Cluster& file);
+[[nodiscard]] api::AccessRules BuildAccessRules(const Cluster& file);
 
 /// Returns a warning about the first prefix that contains `*`, or an empty string.
 [[nodiscard]] std::string WildcardWarning(const std::vector<Client>& clients);

@@ -14,34 +14,36 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string Variable(const char* name) {
+std::string GetEnvOrEmpty(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;
 }
 
-std::string BesideClusterFile(const Cluster& cluster, const std::string& name) {
+std::string DefaultKeyPath(const Cluster& cluster, const std::string& name) {
   return (fs::path(cluster.path).parent_path() / "keys" / name).string();
 }
 
-Result<Cluster> Load(Cluster cluster, const std::string& path) {
-  const Result<std::string> meant = system::ExpandHome(path);
-  CAIRN_RETURN_IF_ERROR(meant.status());
-  Result<keys::KeyFile> keys = keys::LoadKeyFile(meant.value());
+Result<Cluster> WithKeyFile(Cluster cluster, const std::string& path) {
+  const Result<std::string> expanded = system::ExpandHome(path);
+  CAIRN_RETURN_IF_ERROR(expanded.status());
+  Result<keys::KeyFile> keys = keys::LoadKeyFile(expanded.value());
   CAIRN_RETURN_IF_ERROR(keys.status());
   cluster.own = std::make_shared<const keys::KeyFile>(std::move(keys).value());
   return cluster;
 }
 
-std::string InHome() {
-  const std::string config = Variable("XDG_CONFIG_HOME");
+std::string UserKeyPath() {
+  const std::string config = GetEnvOrEmpty("XDG_CONFIG_HOME");
   if (!config.empty() && config.front() == '/') {
     return config + "/cairn/client.key";
   }
-  const std::string home = Variable("HOME");
+  const std::string home = GetEnvOrEmpty("HOME");
   return home.empty() ? "" : home + "/.config/cairn/client.key";
 }
 
-std::string Named(const std::string& flag) { return flag.empty() ? Variable("CAIRN_KEY") : flag; }
+std::string ExplicitKeyPath(const std::string& flag) {
+  return flag.empty() ? GetEnvOrEmpty("CAIRN_KEY") : flag;
+}
 
 }  // namespace
 
@@ -49,13 +51,14 @@ Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& fla
   if (!cluster.has_keys()) {
     return cluster;
   }
-  const std::string named = Named(flag);
-  const Result<std::string> readable = keys::OrCredential(
-      named.empty() ? BesideClusterFile(cluster, "node" + std::to_string(node) + ".key") : named,
+  const std::string explicit_path = ExplicitKeyPath(flag);
+  const Result<std::string> readable = keys::PathOrCredential(
+      explicit_path.empty() ? DefaultKeyPath(cluster, "node" + std::to_string(node) + ".key")
+                            : explicit_path,
       keys::kNodeCredential);
   CAIRN_RETURN_IF_ERROR(readable.status());
   const std::string& path = readable.value();
-  Result<Cluster> loaded = Load(std::move(cluster), path);
+  Result<Cluster> loaded = WithKeyFile(std::move(cluster), path);
   CAIRN_RETURN_IF_ERROR(loaded.status());
   const NodeAddress* address = loaded->Find(node);
   const keys::PublicKey& key = loaded->own->link.public_key;
@@ -63,7 +66,7 @@ Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& fla
              ? std::move(loaded)
              : Status::Usage("the key in " + path + " is not that of node " + std::to_string(node) +
                              " in " + loaded->path +
-                             "; name its key file with --key, or write key = \"" + key.Text() +
+                             "; name its key file with --key, or write key = \"" + key.ToBase64() +
                              "\" there, on every machine");
 }
 
@@ -71,19 +74,20 @@ Result<Cluster> WithClientKey(Cluster cluster, const std::string& flag) {
   if (!cluster.has_keys()) {
     return cluster;
   }
-  if (const std::string named = Named(flag); !named.empty()) {
-    const Result<std::string> readable = keys::OrCredential(named, keys::kClientCredential);
-    return readable.ok() ? Load(std::move(cluster), readable.value()) : readable.status();
+  if (const std::string explicit_path = ExplicitKeyPath(flag); !explicit_path.empty()) {
+    const Result<std::string> readable =
+        keys::PathOrCredential(explicit_path, keys::kClientCredential);
+    return readable.ok() ? WithKeyFile(std::move(cluster), readable.value()) : readable.status();
   }
-  const std::string beside = BesideClusterFile(cluster, "client.key");
-  for (const std::string& path : {beside, InHome()}) {
+  const std::string beside = DefaultKeyPath(cluster, "client.key");
+  for (const std::string& path : {beside, UserKeyPath()}) {
     std::error_code error;
     if (!path.empty() && fs::exists(fs::symlink_status(path, error))) {
-      return Load(std::move(cluster), path);
+      return WithKeyFile(std::move(cluster), path);
     }
   }
   return Status::Usage("this cluster requires a key, and this client has none: there is no " +
-                       beside + " and no " + InHome() +
+                       beside + " and no " + UserKeyPath() +
                        "; `cairn keys new NAME` creates a key, and --key FILE names another file");
 }
 

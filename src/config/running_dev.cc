@@ -28,9 +28,9 @@ namespace fs = std::filesystem;
 // The lock file has one of these lines, and then the working directory.
 constexpr std::string_view kLocalDevLine = "local\n";
 constexpr std::string_view kSharedDevLine = "shared\n";
-constexpr std::size_t kMostDevLockBytes = 8192;
+constexpr std::size_t kMaxDevLockBytes = 8192;
 
-std::string DevLockIn(const std::string& folder) { return folder + "/dev.lock"; }
+std::string DevLockPath(const std::string& folder) { return folder + "/dev.lock"; }
 
 struct flock WholeFileLock(int type) {
   struct flock lock{};
@@ -39,16 +39,16 @@ struct flock WholeFileLock(int type) {
   return lock;
 }
 
-std::optional<RunningDev> DevRunningIn(const std::string& folder) {
+std::optional<RunningDev> FindDevIn(const std::string& folder) {
   const system::FileDescriptor file(
-      ::open(DevLockIn(folder).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+      ::open(DevLockPath(folder).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!file.valid()) {
     return std::nullopt;
   }
   struct flock lock = WholeFileLock(F_RDLCK);
   const bool is_held = ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
   const Result<std::string> text =
-      is_held ? system::ReadAll(file.get(), kMostDevLockBytes) : Status::NotFound("it has ended");
+      is_held ? system::ReadAll(file.get(), kMaxDevLockBytes) : Status::NotFound("it has ended");
   if (!text.ok()) {
     return std::nullopt;
   }
@@ -58,7 +58,7 @@ std::optional<RunningDev> DevRunningIn(const std::string& folder) {
 }
 
 /// Returns each link and its target folder.
-std::vector<std::pair<fs::path, std::string>> DevLinks() {
+std::vector<std::pair<fs::path, std::string>> ListDevLinks() {
   std::vector<std::pair<fs::path, std::string>> links;
   std::error_code error;
   for (fs::directory_iterator link(system::StateDirectory("dev"), error), end;
@@ -73,14 +73,14 @@ std::vector<std::pair<fs::path, std::string>> DevLinks() {
 
 /// Returns the new link, or an empty string on failure. Names are never reused, so removing the
 /// stale link of a killed process can't remove the link of its successor.
-std::string LinkToDev(const std::string& folder) {
+std::string CreateDevLink(const std::string& folder) {
   const std::string directory = system::StateDirectory("dev");
   if (directory.empty()) {
     return "";
   }
   std::error_code error;
-  for (const auto& [link, other] : DevLinks()) {
-    if (other == folder || !DevRunningIn(other)) {
+  for (const auto& [link, other] : ListDevLinks()) {
+    if (other == folder || !FindDevIn(other)) {
       fs::remove(link, error);
     }
   }
@@ -106,19 +106,19 @@ system::FileDescriptor AttachToClaim(int (*attach)(int, const sockaddr*, socklen
 
 }  // namespace
 
-bool IsPortOfAnotherUser(std::uint16_t port, const std::string& folder) {
+bool IsPortClaimedByOtherUser(std::uint16_t port, const std::string& folder) {
   return AttachToClaim(::connect, port, false).valid() &&
-         !AttachToClaim(::connect, port, true).valid() && !DevRunningIn(folder);
+         !AttachToClaim(::connect, port, true).valid() && !FindDevIn(folder);
 }
 
-std::vector<RunningDev> RunningDevs(const std::string& directory) {
+std::vector<RunningDev> FindRunningDevs(const std::string& directory) {
   std::vector<std::string> folders;
-  for (const auto& [link, folder] : DevLinks()) {
+  for (const auto& [link, folder] : ListDevLinks()) {
     folders.push_back(folder);
   }
   std::ranges::sort(folders);
   if (const std::string here = (fs::path(directory) / kDevFolder).string();
-      !system::IsOfAStranger(here)) {
+      !system::IsUntrustedPath(here)) {
     folders.push_back(here);
   }
   std::vector<RunningDev> running;
@@ -127,15 +127,15 @@ std::vector<RunningDev> RunningDevs(const std::string& directory) {
       std::error_code error;
       return fs::equivalent(dev.folder, folder, error);
     });
-    if (std::optional<RunningDev> dev = is_known ? std::nullopt : DevRunningIn(folder)) {
+    if (std::optional<RunningDev> dev = is_known ? std::nullopt : FindDevIn(folder)) {
       running.push_back(*std::move(dev));
     }
   }
   return running;
 }
 
-Result<std::unique_ptr<DevPresence>> DevPresence::Claim(const RunningDev& dev) {
-  const std::string path = DevLockIn(dev.folder);
+Result<std::unique_ptr<DevRegistration>> DevRegistration::Claim(const RunningDev& dev) {
+  const std::string path = DevLockPath(dev.folder);
   const auto failure = [&path](int error) {
     return Status::Other("can't write " + path + ": " + std::strerror(error) +
                          "; name a folder that you may write");
@@ -144,7 +144,7 @@ Result<std::unique_ptr<DevPresence>> DevPresence::Claim(const RunningDev& dev) {
   if (file < 0) {
     return failure(errno);
   }
-  std::unique_ptr<DevPresence> presence(new DevPresence(file));
+  std::unique_ptr<DevRegistration> registration(new DevRegistration(file));
   struct flock lock = WholeFileLock(F_WRLCK);
   if (::fcntl(file, F_OFD_SETLK, &lock) != 0) {
     return errno == EAGAIN || errno == EACCES
@@ -159,16 +159,16 @@ Result<std::unique_ptr<DevPresence>> DevPresence::Claim(const RunningDev& dev) {
       ::write(file, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
     return failure(errno);
   }
-  presence->link_ = LinkToDev(dev.folder);
-  return presence;
+  registration->link_ = CreateDevLink(dev.folder);
+  return registration;
 }
 
-DevPresence::~DevPresence() {
+DevRegistration::~DevRegistration() {
   Withdraw();
-  ::close(lock_);
+  ::close(lock_fd_);
 }
 
-bool DevPresence::ClaimPorts(const std::vector<std::uint16_t>& ports) {
+bool DevRegistration::ClaimPorts(const std::vector<std::uint16_t>& ports) {
   const std::size_t before = claims_.size();
   for (const std::uint16_t port : ports) {
     system::FileDescriptor claim = AttachToClaim(::bind, port, false);
@@ -182,19 +182,19 @@ bool DevPresence::ClaimPorts(const std::vector<std::uint16_t>& ports) {
   return true;
 }
 
-void DevPresence::Withdraw() {
-  const std::lock_guard once(withdrawing_);
+void DevRegistration::Withdraw() {
+  const std::lock_guard once(withdraw_mutex_);
   ReleasePorts();
   if (!link_.empty()) {
     ::unlink(link_.c_str());
   }
   struct flock lock = WholeFileLock(F_UNLCK);
-  (void)::fcntl(lock_, F_OFD_SETLK, &lock);
+  (void)::fcntl(lock_fd_, F_OFD_SETLK, &lock);
 }
 
-bool DevPresence::IsDeleted() const {
+bool DevRegistration::IsDeleted() const {
   struct stat info{};
-  return ::fstat(lock_, &info) == 0 && info.st_nlink == 0;
+  return ::fstat(lock_fd_, &info) == 0 && info.st_nlink == 0;
 }
 
 }  // namespace cairn::config

@@ -27,19 +27,19 @@ struct RunningDev {
 };
 
 /// Returns this user's running instances, and the instance in `directory`/kDevFolder, if any.
-[[nodiscard]] std::vector<RunningDev> RunningDevs(const std::string& directory);
+[[nodiscard]] std::vector<RunningDev> FindRunningDevs(const std::string& directory);
 
 /// Returns true if another user's `cairn dev` has claimed the port and is not running in `folder`.
-[[nodiscard]] bool IsPortOfAnotherUser(std::uint16_t port, const std::string& folder);
+[[nodiscard]] bool IsPortClaimedByOtherUser(std::uint16_t port, const std::string& folder);
 
 /// Makes this process visible to FindRunningDevs while the object exists.
-class DevPresence {
+class DevRegistration {
  public:
   /// Returns kUsage if another process is running in the folder. Requires: the folder exists.
-  static Result<std::unique_ptr<DevPresence>> Claim(const RunningDev& dev);
-  ~DevPresence();
-  DevPresence(const DevPresence&) = delete;
-  DevPresence& operator=(const DevPresence&) = delete;
+  static Result<std::unique_ptr<DevRegistration>> Claim(const RunningDev& dev);
+  ~DevRegistration();
+  DevRegistration(const DevRegistration&) = delete;
+  DevRegistration& operator=(const DevRegistration&) = delete;
 
   /// Returns false, and claims none of the ports, if another `cairn dev` has one of them.
   bool ClaimPorts(const std::vector<std::uint16_t>& ports);
@@ -50,11 +50,11 @@ class DevPresence {
   [[nodiscard]] bool IsDeleted() const;
 
  private:
-  explicit DevPresence(int lock) : lock_(lock) {}
+  explicit DevRegistration(int lock) : lock_fd_(lock) {}
 
-  const int lock_;
+  const int lock_fd_;
   std::string link_;  // Empty if no link was created.
-  std::mutex withdrawing_;
+  std::mutex withdraw_mutex_;
   std::vector<system::FileDescriptor> claims_;
 };
 

@@ -4,8 +4,8 @@
 #include <charconv>
 
 #include "base/common/return_if_error.h"
+#include "base/text/input_error.h"
 #include "base/text/lines.h"
-#include "base/text/mistake.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
 
@@ -23,10 +23,10 @@ std::string JoinQuoted(const std::vector<std::string>& words) {
 }  // namespace
 
 std::string Quoted(std::string_view text) {
-  return MayHoldSecret(text) ? kHiddenSecret : "\"" + text::Printable(text) + "\"";
+  return MayHoldSecret(text) ? kHiddenSecret : "\"" + text::EscapeForTerminal(text) + "\"";
 }
 
-std::string KindOf(const toml::node& node) {
+std::string DescribeType(const toml::node& node) {
   switch (node.type()) {
     case toml::node_type::string:
       return "a quoted string";
@@ -46,7 +46,7 @@ std::string KindOf(const toml::node& node) {
 }
 
 template <>
-std::optional<std::int64_t> ValueOf(const toml::node& node) {
+std::optional<std::int64_t> ValueAs(const toml::node& node) {
   if (!node.is_string()) {
     return node.value_exact<std::int64_t>();
   }
@@ -58,7 +58,7 @@ std::optional<std::int64_t> ValueOf(const toml::node& node) {
 }
 
 template <>
-std::optional<bool> ValueOf(const toml::node& node) {
+std::optional<bool> ValueAs(const toml::node& node) {
   if (!node.is_string()) {
     return node.value_exact<bool>();
   }
@@ -66,9 +66,10 @@ std::optional<bool> ValueOf(const toml::node& node) {
   return word == "true" || word == "false" ? std::optional(word == "true") : std::nullopt;
 }
 
-Status TableReader::Wrong(std::size_t line, const std::string& what, std::size_t column) const {
-  const std::string place = line == 0 ? "" : ":" + std::to_string(line);
-  return Status::Usage(path_ + place + ": " + what + ExcerptOf(bytes_, line, column));
+Status TableReader::ErrorAt(std::size_t line, const std::string& message,
+                            std::size_t column) const {
+  const std::string line_suffix = line == 0 ? "" : ":" + std::to_string(line);
+  return Status::Usage(path_ + line_suffix + ": " + message + FileExcerpt(bytes_, line, column));
 }
 
 Status TableReader::CheckKeys(const toml::table& table, const std::string& table_name,
@@ -80,9 +81,9 @@ Status TableReader::CheckKeys(const toml::table& table, const std::string& table
     const std::string nearest = text::Nearest(key.str(), known);
     const std::string hint = nearest.empty() ? "known here: " + JoinQuoted(known)
                                              : "did you mean " + Quoted(nearest) + "?";
-    return Wrong(key.source().begin.line,
-                 "unknown key " + Quoted(key.str()) + " in " + table_name + "; " + hint,
-                 key.source().begin.column);
+    return ErrorAt(key.source().begin.line,
+                   "unknown key " + Quoted(key.str()) + " in " + table_name + "; " + hint,
+                   key.source().begin.column);
   }
   return Status::Ok();
 }
@@ -93,12 +94,12 @@ Result<std::optional<keys::PublicKey>> TableReader::ReadKey(const toml::table& t
     return std::optional<keys::PublicKey>();
   }
   const std::string expected = "\"…\", as `cairn keys show FILE` prints it";
-  const Result<std::string> text = Need<std::string>(table, table_name, "key", expected);
+  const Result<std::string> text = Require<std::string>(table, table_name, "key", expected);
   CAIRN_RETURN_IF_ERROR(text.status());
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(text.value());
   if (!key) {
-    return Wrong(*table.get("key"),
-                 Quoted(text.value()) + " is not a public key; write key = " + expected);
+    return ErrorAt(*table.get("key"),
+                   Quoted(text.value()) + " is not a public key; write key = " + expected);
   }
   return key;
 }

@@ -17,17 +17,17 @@ namespace cairn::config {
 
 [[nodiscard]] std::string Quoted(std::string_view text);
 /// Describes the value's type for error messages, such as "a whole number".
-[[nodiscard]] std::string KindOf(const toml::node& node);
+[[nodiscard]] std::string DescribeType(const toml::node& node);
 
 /// Returns the value if it has type T. Integers and booleans may also be written in quotes.
 template <typename T>
-[[nodiscard]] std::optional<T> ValueOf(const toml::node& node) {
+[[nodiscard]] std::optional<T> ValueAs(const toml::node& node) {
   return node.value_exact<T>();
 }
 template <>
-std::optional<std::int64_t> ValueOf(const toml::node& node);
+std::optional<std::int64_t> ValueAs(const toml::node& node);
 template <>
-std::optional<bool> ValueOf(const toml::node& node);
+std::optional<bool> ValueAs(const toml::node& node);
 
 class TableReader {
  public:
@@ -35,11 +35,11 @@ class TableReader {
   explicit TableReader(std::string path, std::string bytes = {})
       : path_(std::move(path)), bytes_(std::move(bytes)) {}
 
-  [[nodiscard]] Status Wrong(const toml::node& where, const std::string& what) const {
-    return Wrong(where.source().begin.line, what, where.source().begin.column);
+  [[nodiscard]] Status ErrorAt(const toml::node& where, const std::string& message) const {
+    return ErrorAt(where.source().begin.line, message, where.source().begin.column);
   }
-  [[nodiscard]] Status Wrong(std::size_t line, const std::string& what,
-                             std::size_t column = 1) const;
+  [[nodiscard]] Status ErrorAt(std::size_t line, const std::string& message,
+                               std::size_t column = 1) const;
 
   /// Returns kUsage, and suggests the nearest known key, if the table has an unknown key.
   [[nodiscard]] Status CheckKeys(const toml::table& table, const std::string& table_name,
@@ -47,20 +47,20 @@ class TableReader {
 
   /// Returns the value of `key`, or kUsage with the example `expected` if it is missing or invalid.
   template <typename T>
-  Result<T> Need(const toml::table& table, const std::string& table_name, const char* key,
-                 const std::string& expected) const {
+  Result<T> Require(const toml::table& table, const std::string& table_name, const char* key,
+                    const std::string& expected) const {
     const toml::node* node = table.get(key);
     if (node == nullptr) {
-      return Wrong(table,
-                   table_name + " has no key " + Quoted(key) + "; write " + key + " = " + expected);
+      return ErrorAt(
+          table, table_name + " has no key " + Quoted(key) + "; write " + key + " = " + expected);
     }
-    const auto value = ValueOf<T>(*node);
+    const auto value = ValueAs<T>(*node);
     if (!value) {
-      return Wrong(*node, "the value of " + Quoted(key) + " is " + KindOf(*node) + "; write " +
-                              key + " = " + expected);
+      return ErrorAt(*node, "the value of " + Quoted(key) + " is " + DescribeType(*node) +
+                                "; write " + key + " = " + expected);
     }
     if (HasKeyContent(node->value_or(std::string_view()))) {
-      return Wrong(node->source().begin.line, Quoted(key) + ": " + kMisplacedSecret);
+      return ErrorAt(node->source().begin.line, Quoted(key) + ": " + kMisplacedSecret);
     }
     return *value;
   }

@@ -26,6 +26,7 @@ namespace cairn::config {
 
 /// Returns the given line of the file with a caret at `column`, to append to an error message.
 /// Returns an empty string for line 0, or if the line may hold a secret.
-[[nodiscard]] std::string ExcerptOf(const std::string& bytes, std::size_t line, std::size_t column);
+[[nodiscard]] std::string FileExcerpt(const std::string& bytes, std::size_t line,
+                                      std::size_t column);
 
 }  // namespace cairn::config

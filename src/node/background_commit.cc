@@ -11,34 +11,34 @@
 namespace cairn::node {
 
 BackgroundCommit::BackgroundCommit(storage::Ledger* ledger)
-    : ledger_(ledger), event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  CAIRN_CHECK(event_ >= 0, "a start has descriptors to spare");
+    : ledger_(ledger), event_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  CAIRN_CHECK(event_fd_ >= 0, "a start has descriptors to spare");
 }
 
 BackgroundCommit::~BackgroundCommit() {
   ledger_->FinishCommit();
-  ::close(event_);
+  ::close(event_fd_);
 }
 
 void BackgroundCommit::Begin(const replica::LedgerWrite& write, std::function<void()> after_sync) {
-  began_ = system::MonotonicNow();
+  start_time_ = system::MonotonicNow();
   ledger_->BeginCommit(write, [this, after_sync = std::move(after_sync)] {
     after_sync();
-    took_ = system::MonotonicNow() - began_;
+    duration_ = system::MonotonicNow() - start_time_;
     is_durable_ = true;
-    (void)::eventfd_write(event_, 1);
+    (void)::eventfd_write(event_fd_, 1);
   });
 }
 
 Micros BackgroundCommit::Finish() {
   ledger_->FinishCommit();
   is_durable_ = false;
-  return took_;
+  return duration_;
 }
 
-void BackgroundCommit::Look() {
+void BackgroundCommit::Poll() {
   eventfd_t count = 0;
-  (void)::eventfd_read(event_, &count);
+  (void)::eventfd_read(event_fd_, &count);
 }
 
 }  // namespace cairn::node

@@ -28,20 +28,20 @@ class BackgroundCommit final : public net::Port {
   /// Waits until the batch is durable, and returns how long the commit took.
   Micros Finish();
   /// Returns the monotonic time of the last Begin.
-  [[nodiscard]] Micros began() const { return began_; }
+  [[nodiscard]] Micros start_time() const { return start_time_; }
 
-  [[nodiscard]] int descriptor() const override { return event_; }
+  [[nodiscard]] int descriptor() const override { return event_fd_; }
   [[nodiscard]] bool MayReceive() override { return is_durable_; }
-  void Look() override;
-  void Tend() override {}
+  void Poll() override;
+  void Tick() override {}
   void StayAlive() override {}
   [[nodiscard]] net::Traffic traffic() const override { return {}; }
 
  private:
   storage::Ledger* ledger_;
-  const int event_;
-  Micros began_ = 0;
-  Micros took_ = 0;  // Written by the ledger's thread.
+  const int event_fd_;
+  Micros start_time_ = 0;
+  Micros duration_ = 0;  // Written by the ledger's thread.
   std::atomic<bool> is_durable_ = false;
 };
 

@@ -16,10 +16,10 @@ struct ConnectionLimits {
   std::size_t etcd = 0;
 };
 
-[[nodiscard]] ConnectionLimits ShareDescriptors(const config::NodeAddress& address,
-                                                std::size_t file_limit);
+[[nodiscard]] ConnectionLimits ComputeConnectionLimits(const config::NodeAddress& address,
+                                                       std::size_t file_limit);
 /// Returns a log line with the limits, and whether a higher file limit would raise them.
-[[nodiscard]] std::string ConnectionsText(const config::NodeAddress& address,
-                                          std::size_t file_limit);
+[[nodiscard]] std::string DescribeConnectionLimits(const config::NodeAddress& address,
+                                                   std::size_t file_limit);
 
 }  // namespace cairn::node

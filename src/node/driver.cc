@@ -27,7 +27,7 @@ Result<paxos::Blocks> ReadBlocksToServe(const storage::Ledger& ledger,
 }
 
 Driver::Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,
-               door::Door* door, Hooks hooks)
+               ports::ClientPort* door, Hooks hooks)
     : replica_(replica),
       ledger_(ledger),
       peers_(peers),
@@ -77,7 +77,7 @@ void Driver::AfterApply(const replica::Effects& effects) {
   hooks_.on_apply();
 }
 
-void Driver::Answer(std::vector<replica::LocalAnswer> answers) {
+void Driver::DeliverAnswers(std::vector<replica::LocalAnswer> answers) {
   for (replica::LocalAnswer& answer : answers) {
     hooks_.on_answer(std::move(answer));
   }
@@ -92,7 +92,7 @@ void Driver::WhileBeating(const std::function<void()>& wait) {
 
 bool Driver::BeginCommit(const replica::LedgerWrite& write) {
   is_in_background_ = write.only_appends && (usual_commit_ >= kSlowCommit || stops_.slow_disk()) &&
-                      !stops_.crashes();
+                      !stops_.is_crash_armed();
   if (is_in_background_) {
     background_.Begin(write, stops_.DiskDelay());
     return true;
@@ -125,14 +125,15 @@ void Driver::Send(const std::vector<replica::Outbound>& messages) {
   if (messages.empty()) {
     return;
   }
-  const replica::Stamp stamp = replica_->fencing().StampOf(ledger_->commits());
+  const replica::Stamp stamp = replica_->fencing().MakeStamp(ledger_->commits());
   for (const replica::Outbound& message : messages) {
     const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
     if (beat != nullptr && !beat->behind_blocks) {
-      beats_[message.to] = {message.message, stamp, replica_->fencing().SeenOf(message.to)};
+      beats_[message.to] = {message.message, stamp, replica_->fencing().SeenStampOf(message.to)};
     }
   }
-  stops_.Send(messages, stamp, [this](NodeId node) { return replica_->fencing().SeenOf(node); });
+  stops_.Send(messages, stamp,
+              [this](NodeId node) { return replica_->fencing().SeenStampOf(node); });
 }
 
 void Driver::RepeatBeats() {
@@ -149,8 +150,8 @@ void Driver::RepeatBeats() {
 
 void Driver::RepeatBeatsIfDue() {
   const Micros now = system::MonotonicNow();
-  if (HeartbeatDuringSync::Repeats(now - background_.began()) &&
-      now - repeated_at_ >= HeartbeatDuringSync::kEvery) {
+  if (HeartbeatDuringSync::ShouldRepeat(now - background_.start_time()) &&
+      now - repeated_at_ >= HeartbeatDuringSync::kInterval) {
     repeated_at_ = now;
     RepeatBeats();
   }

@@ -14,9 +14,9 @@
 #include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 #include "node/background_commit.h"
-#include "node/door/door.h"
-#include "node/faults/stops.h"
+#include "node/faults/fault_injector.h"
 #include "node/heartbeat_during_sync.h"
+#include "node/ports/client_port.h"
 #include "storage/ledger/ledger.h"
 
 namespace cairn::node {
@@ -50,7 +50,7 @@ class Driver final : private engine::TurnHost {
   };
   /// Owns none of the pointers; everything must outlive the driver.
   Driver(replica::Replica* replica, storage::Ledger* ledger, net::PeerNetwork* peers,
-         door::Door* door, Hooks hooks);
+         ports::ClientPort* door, Hooks hooks);
 
   /// Carries out what the replica wants done. Call it after telling the replica what happened. A
   /// turn ends with the commit of a new base; the node must restart then.
@@ -62,26 +62,26 @@ class Driver final : private engine::TurnHost {
   [[nodiscard]] net::Port* commit_port() { return &background_; }
   /// Runs a function that waits for the disk, and repeats the last heartbeats meanwhile.
   void WhileBeating(const std::function<void()>& wait);
-  /// The stops that are in force on this node (stops.h).
-  [[nodiscard]] Stops& stops() { return stops_; }
-  [[nodiscard]] const Stops& stops() const { return stops_; }
+  /// The stops that are in force on this node (fault_injector.h).
+  [[nodiscard]] FaultInjector& stops() { return stops_; }
+  [[nodiscard]] const FaultInjector& stops() const { return stops_; }
 
  private:
   /// The last heartbeat that was sent to a node.
   struct Beat {
     replica::Message message;
     replica::Stamp stamp;
-    replica::Seen seen;
+    replica::SeenStamp seen;
   };
   /// All messages of one call carry the same stamp, and those to one node go out together.
   void Send(const std::vector<replica::Outbound>& messages) override;
-  void Answer(std::vector<replica::LocalAnswer> answers) override;
+  void DeliverAnswers(std::vector<replica::LocalAnswer> answers) override;
   void SetEra(const Hash& era) override;
   bool BeginCommit(const replica::LedgerWrite& write) override;
   [[nodiscard]] bool IsDurable() const override { return took_ || background_.is_durable(); }
   Micros EndCommit(const replica::LedgerWrite& write) override;
   std::optional<paxos::Blocks> ReadBlocks(const replica::ServeBlocks& serve) override;
-  void AfterTake(const replica::Effects& /*effects*/) override { stops_.SendWhatIsDue(); }
+  void AfterTakeEffects(const replica::Effects& /*effects*/) override { stops_.SendDueMessages(); }
   void BeforeApply() override;
   void AfterApply(const replica::Effects& effects) override;
   void RepeatBeats();
@@ -90,10 +90,10 @@ class Driver final : private engine::TurnHost {
   replica::Replica* replica_;
   storage::Ledger* ledger_;
   net::PeerNetwork* peers_;
-  door::Door* door_;
+  ports::ClientPort* door_;
   Hooks hooks_;
   std::map<NodeId, Beat> beats_;
-  Stops stops_;
+  FaultInjector stops_;
   engine::Turn turn_{replica_, this};  // It holds the write, so it must outlive background_.
   BackgroundCommit background_;
   bool is_in_background_ = false;

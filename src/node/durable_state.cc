@@ -4,8 +4,9 @@
 
 namespace cairn::node {
 
-std::string WordsOfALostMember(const DurableState& durable) {
-  if (!durable.directory.identity().formed || durable.ledger->head().tip > 0 || durable.joins) {
+std::string DescribeLostChain(const DurableState& durable) {
+  if (!durable.directory.identity().formed || durable.ledger->head().tip > 0 ||
+      durable.is_joining) {
     return {};
   }
   const std::string& path = durable.directory.path();
@@ -19,7 +20,7 @@ std::string WordsOfALostMember(const DurableState& durable) {
       durable.directory.identity().node, path);
 }
 
-std::string WordsOfPrunedBlocks(const DurableState& durable) {
+std::string DescribePrunedBlocks(const DurableState& durable) {
   return fmt::format("node {} has pruned the blocks below slot {}, and has the chain from there on",
                      durable.directory.identity().node, durable.ledger->base());
 }

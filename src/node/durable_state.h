@@ -35,7 +35,7 @@ struct DurableState {
   std::unique_ptr<storage::Ledger> ledger;
   std::unique_ptr<storage::State> state;
   std::unique_ptr<kv::StateMachine> machine;
-  replica::Recovered recovered;
+  replica::RecoveredState recovered;
   chain::SignerSeed seed = {};  ///< The seed of the key that signs heads.
   std::unique_ptr<storage::HistoryStore> history = nullptr;
   /// Restarts the process, for damage that can't wait until the turn ends (node/start/restart.h).
@@ -46,10 +46,10 @@ struct DurableState {
   std::unique_ptr<storage::CheckpointStore> checkpoints = nullptr;
   /// When the base reaches this slot, the node restarts and loads its state from the base
   /// (storage/directory/damage.h). 0 means never.
-  Slot reloads_at = 0;
+  Slot reload_slot = 0;
   /// The parameters in block 0. Its nodes formed the cluster, and may no longer be members.
   chain::GenesisParameters genesis = {};
-  bool joins = false;  ///< This run has joined the cluster by its key (node/start/join.h).
+  bool is_joining = false;  ///< This run has joined the cluster by its key (node/start/join.h).
   /// What startup found damaged or missing (ports::StartFacts::repaired).
   std::set<std::string> repaired = {};
   StartRecord start = {};
@@ -57,8 +57,8 @@ struct DurableState {
 
 /// Returns an explanation with advice if this node was a member of a formed cluster and has lost
 /// its chain. Otherwise returns "".
-[[nodiscard]] std::string WordsOfALostMember(const DurableState& durable);
+[[nodiscard]] std::string DescribeLostChain(const DurableState& durable);
 /// Returns the error message for a client that asks for a block below the base.
-[[nodiscard]] std::string WordsOfPrunedBlocks(const DurableState& durable);
+[[nodiscard]] std::string DescribePrunedBlocks(const DurableState& durable);
 
 }  // namespace cairn::node

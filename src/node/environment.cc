@@ -24,24 +24,24 @@ Result<BlockPtr> DiskStorage::ReadBlock(Slot slot) {
   if (BlockPtr recent = recent_(slot)) {
     return recent;
   }
-  return slot > 0 && slot == Base().slot ? durable_->base->Read(slot)
+  return slot > 0 && slot == Base().slot ? durable_->base->ReadBlock(slot)
                                          : durable_->ledger->Read(slot);
 }
 
 std::string_view DiskStorage::EncodedBlock(Slot slot) {
-  constexpr std::size_t kKeptBlocks = 4;
-  const auto kept = std::ranges::find(last_read_, slot, &std::pair<Slot, std::string>::first);
-  if (kept != last_read_.end()) {
-    return kept->second;
+  constexpr std::size_t kCachedBlocks = 4;
+  const auto cached = std::ranges::find(block_cache_, slot, &std::pair<Slot, std::string>::first);
+  if (cached != block_cache_.end()) {
+    return cached->second;
   }
   Result<std::string> encoded = durable_->ledger->ReadUnverified(slot);
   if (!encoded.ok()) {
     return {};
   }
-  if (last_read_.size() == kKeptBlocks) {
-    last_read_.pop_front();
+  if (block_cache_.size() == kCachedBlocks) {
+    block_cache_.pop_front();
   }
-  return last_read_.emplace_back(slot, std::move(encoded).value()).second;
+  return block_cache_.emplace_back(slot, std::move(encoded).value()).second;
 }
 
 // The cost depends on the block's size and on caching, so it is measured. If the read fails, the
@@ -59,14 +59,14 @@ std::size_t DiskStorage::ReadBlockBytes(Slot slot, std::size_t offset, std::span
 
 const kv::Base& DiskStorage::Base() {
   if (base_.slot != durable_->base->slot()) {
-    base_ = durable_->base->past();
+    base_ = durable_->base->kv_base();
   }
   return base_;
 }
 
 Result<kv::Table*> DiskStorage::OpenIndex() {
   CAIRN_CHECK(!worker_.IsBusy(), "the index is opened after the earlier work on it");
-  if (auto table = std::exchange(opened_, std::nullopt)) {
+  if (auto table = std::exchange(detached_index_, std::nullopt)) {
     if (!table->ok()) {
       return table->status();
     }
@@ -85,10 +85,10 @@ Result<kv::Table*> DiskStorage::OpenIndex() {
   };
   // The cache is small, because a row that is read is rewritten at once and then is in the overlay.
   worker_.Post([this, on_damage, directory = durable_->directory.path()] {
-    opened_ = storage::State::Open(directory, {.read_bytes = std::size_t{256} << 10,
-                                               .is_scanned = true,
-                                               .name = kIndexFolder,
-                                               .on_damage = on_damage});
+    detached_index_ = storage::State::Open(directory, {.read_bytes = std::size_t{256} << 10,
+                                                       .is_scanned = true,
+                                                       .name = kIndexFolder,
+                                                       .on_damage = on_damage});
   });
   return Status::Unavailable("this node is opening its index of versions");
 }
@@ -111,13 +111,14 @@ void DiskStorage::ShrinkIndex() {
 void DiskStorage::DeleteIndex() {
   shrinker_.reset();
   if (index_ != nullptr) {
-    opened_ = std::move(index_);
+    detached_index_ = std::move(index_);
   }
   if (const Result<bool> exists = storage::Exists(durable_->directory.Sub(kIndexFolder));
-      opened_ || (exists.ok() && exists.value())) {
+      detached_index_ || (exists.ok() && exists.value())) {
     worker_.Post([this, directory = durable_->directory.path()] {
-      opened_.reset();
-      if (const Status deleted = storage::DeleteDerived(directory, kIndexFolder); !deleted.ok()) {
+      detached_index_.reset();
+      if (const Status deleted = storage::DeleteDerivedFolder(directory, kIndexFolder);
+          !deleted.ok()) {
         spdlog::warn("the old index of versions stays: {}", deleted.message());
       }
     });

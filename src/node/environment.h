@@ -17,8 +17,8 @@ namespace cairn::node {
 class SystemClock final : public engine::Clock {
  public:
   Micros Now() override { return system::MonotonicNow(); }
-  engine::TimeIsUp Limit(Micros time) override {
-    return [work = system::WorkLimit(time)]() mutable { return work.IsOver(); };
+  engine::TimeIsUp StartTimeLimit(Micros time) override {
+    return [work = system::CpuBudget(time)]() mutable { return work.IsExhausted(); };
   }
 };
 
@@ -35,7 +35,7 @@ class DiskStorage final : public engine::Storage {
   std::uint64_t SnapshotGeneration() override { return durable_->state->generation(); }
   Result<kv::Table*> OpenIndex() override;
   Status DiscardIndex() override;
-  void DeferIndexMerges(bool defers) override { index_->DeferMerges(defers); }
+  void DeferIndexCompactions(bool defers) override { index_->DeferMerges(defers); }
   void ShrinkIndex() override;
   void DeleteIndex() override;
   [[nodiscard]] bool IsIndexBusy() const override {
@@ -53,12 +53,12 @@ class DiskStorage final : public engine::Storage {
   const DurableState* durable_;
   std::function<BlockPtr(Slot)> recent_;
   // RocksDB can only read whole blocks, and the next values are probably in the same blocks.
-  std::deque<std::pair<Slot, std::string>> last_read_;
+  std::deque<std::pair<Slot, std::string>> block_cache_;
   kv::Base base_;
   std::unique_ptr<storage::State> index_;
   std::unique_ptr<storage::StateEraser> shrinker_;
   // An index that is being opened or deleted. Owned by worker_ while it is busy.
-  std::optional<Result<std::unique_ptr<storage::State>>> opened_;
+  std::optional<Result<std::unique_ptr<storage::State>>> detached_index_;
   system::Worker worker_;  // Opens and deletes the index.
 };
 

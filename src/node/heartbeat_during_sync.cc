@@ -9,7 +9,7 @@ namespace cairn::node {
 namespace {
 
 // After this many checks without a sync, the thread sleeps until the next one.
-constexpr int kLooksInVain = 25;
+constexpr int kMaxIdleChecks = 25;
 
 }  // namespace
 
@@ -19,9 +19,9 @@ HeartbeatDuringSync::HeartbeatDuringSync(std::function<void()> beat)
 HeartbeatDuringSync::~HeartbeatDuringSync() {
   {
     const std::lock_guard lock(mutex_);
-    leave_ = true;
+    stop_ = true;
   }
-  news_.notify_one();
+  wakeup_.notify_one();
   thread_.join();
 }
 
@@ -30,7 +30,7 @@ void HeartbeatDuringSync::Begin() {
   waiting_since_ = system::MonotonicNow();
   ++syncs_;
   if (asleep_) {
-    news_.notify_one();
+    wakeup_.notify_one();
   }
 }
 
@@ -41,19 +41,19 @@ void HeartbeatDuringSync::End() {
 
 void HeartbeatDuringSync::Run() {
   std::unique_lock lock(mutex_);
-  int in_vain = 0;
-  while (!leave_) {
+  int idle_checks = 0;
+  while (!stop_) {
     const std::uint64_t before = syncs_;
-    asleep_ = in_vain >= kLooksInVain;
+    asleep_ = idle_checks >= kMaxIdleChecks;
     if (asleep_) {
-      news_.wait(lock, [&] { return leave_ || syncs_ != before; });
+      wakeup_.wait(lock, [&] { return stop_ || syncs_ != before; });
       asleep_ = false;
     } else {
-      news_.wait_for(lock, std::chrono::microseconds(kEvery), [this] { return leave_; });
+      wakeup_.wait_for(lock, std::chrono::microseconds(kInterval), [this] { return stop_; });
     }
-    const Micros waits = waiting_since_ == 0 ? 0 : system::MonotonicNow() - waiting_since_;
-    in_vain = syncs_ == before && waits == 0 ? in_vain + 1 : 0;
-    if (!leave_ && Repeats(waits)) {
+    const Micros waited = waiting_since_ == 0 ? 0 : system::MonotonicNow() - waiting_since_;
+    idle_checks = syncs_ == before && waited == 0 ? idle_checks + 1 : 0;
+    if (!stop_ && ShouldRepeat(waited)) {
       beat_();
     }
   }

@@ -19,11 +19,11 @@ namespace cairn::node {
 
 class HeartbeatDuringSync {
  public:
-  static constexpr Micros kEvery = 40'000;
+  static constexpr Micros kInterval = 40'000;
   /// Returns true if a node that has waited this long for its disk should repeat its heartbeats.
   /// After 15 s it stops, and so looks down to its peers.
-  [[nodiscard]] static bool Repeats(Micros waited) {
-    return waited >= 2 * kEvery && waited < 15 * kSecond;
+  [[nodiscard]] static bool ShouldRepeat(Micros waited) {
+    return waited >= 2 * kInterval && waited < 15 * kSecond;
   }
 
   explicit HeartbeatDuringSync(std::function<void()> beat);
@@ -41,8 +41,8 @@ class HeartbeatDuringSync {
 
   std::function<void()> beat_;
   std::mutex mutex_;
-  std::condition_variable news_;
-  bool leave_ = false;
+  std::condition_variable wakeup_;
+  bool stop_ = false;
   bool asleep_ = false;
   std::uint64_t syncs_ = 0;
   Micros waiting_since_ = 0;  // 0 while the loop is not blocked.

@@ -11,12 +11,12 @@
 namespace cairn::node {
 
 /// Durably write and delete the file.
-[[nodiscard]] Status NoteJoinedKey(const storage::DataDirectory& directory, const std::string& key);
-[[nodiscard]] Status ForgetJoinedKey(const storage::DataDirectory& directory);
+[[nodiscard]] Status SaveJoinedKey(const storage::DataDirectory& directory, const std::string& key);
+[[nodiscard]] Status DeleteJoinedKey(const storage::DataDirectory& directory);
 
 /// Deletes the file if it contains `chain_key`. Returns kIntegrity and keeps the file if it
 /// contains another key. Does nothing if there is no file, or if `chain_key` is empty.
 [[nodiscard]] Status ConfirmJoinedKey(const storage::DataDirectory& directory,
-                                      const std::string& of_chain);
+                                      const std::string& chain_key);
 
 }  // namespace cairn::node

@@ -13,17 +13,17 @@
 #include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 #include "node/checkpoints/checkpointer.h"
-#include "node/departure.h"
-#include "node/door/native/client_door.h"
 #include "node/driver.h"
 #include "node/durable_state.h"
 #include "node/faults/fault_commands.h"
+#include "node/graceful_shutdown.h"
 #include "node/head_signer.h"
 #include "node/health/monitors.h"
-#include "node/http.h"
+#include "node/http_ports.h"
 #include "node/observe/event_log.h"
 #include "node/observe/metrics.h"
 #include "node/observe/trace.h"
+#include "node/ports/native/native_port.h"
 #include "node/service/service.h"
 #include "node/settings.h"
 
@@ -35,19 +35,19 @@ class Node {
   /// NativePort::Open. If the HTTP port is in use, the node runs without it. `durable` must outlive
   /// the node.
   static Result<std::unique_ptr<Node>> Open(const config::Cluster& cluster, NodeId self,
-                                            DurableState* memory,
-                                            const Surroundings& surroundings = {});
+                                            DurableState* durable,
+                                            const NodeOptions& node_options = {});
 
   /// Runs one turn: waits up to 100 ms for messages or for input on `fds`, handles the pending
   /// messages, and commits their effects in one batch. Returns true if one of `fds` is readable.
   bool RunOnce(const std::vector<int>& fds);
   /// Returns the reason if the process must restart (node/start/restart.h). RunOnce then does
   /// nothing, and the next start handles the problem.
-  [[nodiscard]] const std::optional<std::string>& must_restart() const {
-    return monitors_.storage().must_restart();
+  [[nodiscard]] const std::optional<std::string>& restart_reason() const {
+    return monitors_.storage().restart_reason();
   }
   /// Returns true if an injected fault has wiped the data directory.
-  [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe(); }
+  [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe_requested(); }
   /// Returns why the replica has stopped, if it has.
   [[nodiscard]] const auto& exit_reason() const { return replica_.exit_reason(); }
   /// Returns true if the replica has stopped to install a new base, and not because of damage.
@@ -60,8 +60,10 @@ class Node {
   void EndTrace() { service_.DeliverLastTrace(is_wiped() ? "wipe" : "restart"); }
 
   /// Starts a graceful shutdown. Keep calling RunOnce until IsShutdownDone.
-  void Leave() { departure_.Begin(system::MonotonicNow()); }
-  [[nodiscard]] bool HasLeft() const { return departure_.over() || driver_.stops().paused(); }
+  void BeginShutdown() { shutdown_.Begin(system::MonotonicNow()); }
+  [[nodiscard]] bool IsShutdownDone() const {
+    return shutdown_.is_done() || driver_.stops().paused();
+  }
 
   /// Rereads the peers, keys, clients, permissions and TLS files, and logs and returns a summary. A
   /// client that is no longer listed is disconnected at once. Returns kUsage and keeps the old
@@ -71,18 +73,18 @@ class Node {
   // For the console and for client calls.
   [[nodiscard]] api::StatusReport Report() const;
   [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return replica_.Queue(); }
-  [[nodiscard]] const kv::StateMachine& machine() const { return *memory_->machine; }
-  [[nodiscard]] const storage::Ledger& ledger() const { return *memory_->ledger; }
+  [[nodiscard]] const kv::StateMachine& machine() const { return *durable_->machine; }
+  [[nodiscard]] const storage::Ledger& ledger() const { return *durable_->ledger; }
   [[nodiscard]] const config::Cluster& cluster() const { return settings_.cluster(); }
   [[nodiscard]] NodeId self() const { return self_; }
   [[nodiscard]] Trace& trace() { return trace_; }
   [[nodiscard]] FaultCommands& faults() { return faults_; }
 
  private:
-  Node(const config::Cluster& cluster, NodeId self, DurableState* memory,
-       std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<door::Door> door,
-       std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> of_etcd,
-       std::shared_ptr<CertificateWatch> certificates, const Surroundings& surroundings);
+  Node(const config::Cluster& cluster, NodeId self, DurableState* durable,
+       std::unique_ptr<net::PeerNetwork> peers, std::unique_ptr<ports::ClientPort> port,
+       std::shared_ptr<Metrics> metrics, std::shared_ptr<EtcdMetrics> etcd_metrics,
+       std::shared_ptr<CertificateMonitor> certificates, const NodeOptions& node_options);
 
   Service::Hooks ServiceHooks();
   Driver::Hooks DriverHooks();
@@ -90,36 +92,36 @@ class Node {
   std::vector<replica::Outbound> OnFileEffects(replica::Effects* effects);
 
   /// `began` is the thread's CPU time at the start of the turn.
-  void TakeMessages(Micros began);
+  void ReceiveMessages(Micros began);
   /// Returns how long the loop may wait for events, in milliseconds.
   [[nodiscard]] int WaitMs() const;
-  bool ListenOnly(const std::vector<int>& fds);
+  bool RunPausedTurn(const std::vector<int>& fds);
   /// Runs the replica's timers and polls the node's components.
   void Tick();
   /// Once block 1 is durably decided, records its hash as the cluster's identity, for the network
   /// and in the data directory. This marks the directory as a member's.
-  void LearnIdentity();
+  void RecordClusterIdentity();
   /// Exits the process if the chain's cluster key differs from the key that the node joined with.
   void CheckClusterKey();
   /// Counts elections in each tick, and updates the other metrics once a second.
-  void Measure(const api::ReplicaStatus& status);
+  void UpdateMetrics(const api::ReplicaStatus& status);
   void AddNotes(api::StatusReport* report) const;
 
   NodeId self_;
-  DurableState* memory_;
+  DurableState* durable_;
   std::shared_ptr<Metrics> metrics_;  // Shared with the threads that render them.
-  std::shared_ptr<EtcdMetrics> of_etcd_;
-  Micros measured_at_ = 0;
+  std::shared_ptr<EtcdMetrics> etcd_metrics_;
+  Micros metrics_updated_at_ = 0;
   std::unique_ptr<net::PeerNetwork> peers_;
-  std::unique_ptr<door::Door> door_;
+  std::unique_ptr<ports::ClientPort> port_;
   Micros last_turn_;      // On the monotonic clock.
   Micros replica_now_;    // The replica's clock, which skips stalls of this process.
   Micros last_tick_ = 0;  // On the replica's clock.
-  const Micros began_ = last_turn_;
+  const Micros start_time_ = last_turn_;
   replica::Replica replica_;
   Trace trace_;
   std::optional<Hash> formed_;  // The hash of block 1, once it is decided.
-  Slot dismissed_at_ = 0;       // From the last removal notice that a member sent.
+  Slot removal_slot_ = 0;       // From the last removal notice that a member sent.
   bool key_checked_ = false;
   Settings settings_;
   Monitors monitors_;
@@ -129,8 +131,8 @@ class Node {
   Driver driver_;
   FaultCommands faults_{self_, &settings_, peers_.get(), &driver_.stops(), &trace_};
   EventLog events_;
-  Departure departure_{&replica_, &service_};
-  NodeId ticked_leader_ = 0;
+  GracefulShutdown shutdown_{&replica_, &service_};
+  NodeId last_tick_leader_ = 0;
   Micros longest_turn_ = 0;  // In CPU time.
 };
 

@@ -24,7 +24,7 @@ struct PeerPlan {
 
 /// Returns true if the table lists this incarnation as a voter or as removed, or the node as a
 /// learner. Otherwise the node is still catching up, and the table may be out of date.
-[[nodiscard]] bool HasItsPlace(const Members& members, NodeId self, Incarnation incarnation);
+[[nodiscard]] bool IsListedInTable(const Members& members, NodeId self, Incarnation incarnation);
 
 /// Nodes that are in the file but not in `contacts` are accepted but not dialed, because the table
 /// may not list them yet. Unless IsListedInTable, no key counts as retired, because a later table
@@ -33,8 +33,8 @@ struct PeerPlan {
                                  NodeId self, Incarnation incarnation);
 
 /// Returns the keys with which nodes may connect as clients.
-[[nodiscard]] std::map<keys::PublicKey, NodeId> NodeKeysOf(const Members& members,
-                                                           const config::Cluster& file);
+[[nodiscard]] std::map<keys::PublicKey, NodeId> CollectNodeKeys(const Members& members,
+                                                                const config::Cluster& file);
 
 /// Returns true if an empty directory with this file would get a different genesis block.
 [[nodiscard]] bool PreventsRejoining(const Members& members, const config::Cluster& file);
@@ -45,7 +45,8 @@ struct PeerPlan {
                                                NodeId self);
 
 /// Describes each difference between file and table, with advice. Empty while there is no table.
-[[nodiscard]] std::vector<std::string> DifferencesOf(const Members& members,
-                                                     const config::Cluster& file, NodeId self);
+[[nodiscard]] std::vector<std::string> DescribeFileDifferences(const Members& members,
+                                                               const config::Cluster& file,
+                                                               NodeId self);
 
 }  // namespace cairn::node

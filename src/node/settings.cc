@@ -22,22 +22,23 @@
 namespace cairn::node {
 namespace {
 
-std::optional<keys::LinkKeys> KeyOf(const config::Cluster& cluster) {
+std::optional<keys::LinkKeys> OwnLinkKeys(const config::Cluster& cluster) {
   return cluster.own == nullptr ? std::nullopt : std::optional(cluster.own->link);
 }
 
-auto PlaceOfNode(const config::NodeAddress& node) {
+auto NodeEndpoint(const config::NodeAddress& node) {
   return std::tuple(node.id, node.host, node.client_port, node.peer_port);
 }
 
 /// Returns the names of this node's changed settings that take effect only after a restart.
-std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
-                                             const config::NodeAddress& file) {
+std::vector<std::string> SettingsNeedingRestart(const config::NodeAddress& running,
+                                                const config::NodeAddress& file) {
   std::vector<std::string> names;
-  for (const auto& [name, same] : {std::pair("http_port", runs.http_port == file.http_port),
-                                   std::pair("etcd_port", runs.etcd_port == file.etcd_port),
-                                   std::pair("http_urls", runs.http_urls == file.http_urls),
-                                   std::pair("the use of TLS", runs.tls.any() == file.tls.any())}) {
+  for (const auto& [name, same] :
+       {std::pair("http_port", running.http_port == file.http_port),
+        std::pair("etcd_port", running.etcd_port == file.etcd_port),
+        std::pair("http_urls", running.http_urls == file.http_urls),
+        std::pair("the use of TLS", running.tls.enabled() == file.tls.enabled())}) {
     if (!same) {
       names.emplace_back(name);
     }
@@ -48,12 +49,12 @@ std::vector<std::string> LeftForTheNextStart(const config::NodeAddress& runs,
 }  // namespace
 
 // Nodes are admin clients, too, because the holder of a node's key can do everything anyway.
-door::Callers CallersOf(const config::Cluster& cluster, const Members& members) {
-  door::Callers callers;
+ports::Callers MakeCallers(const config::Cluster& cluster, const Members& members) {
+  ports::Callers callers;
   for (const config::Client& client : cluster.clients) {
     callers.emplace(client.key, std::make_shared<const api::Caller>(client.caller));
   }
-  for (const auto& [key, node] : NodeKeysOf(members, cluster)) {
+  for (const auto& [key, node] : CollectNodeKeys(members, cluster)) {
     callers.emplace(
         key, std::make_shared<const api::Caller>(api::Caller{
                  "node" + std::to_string(node), api::Role::kAdmin, {}, keys::AuthorOf(key)}));
@@ -61,23 +62,23 @@ door::Callers CallersOf(const config::Cluster& cluster, const Members& members) 
   return callers;
 }
 
-replica::Options ReplicaOptions(const config::Cluster& cluster, const DurableState& memory,
-                                const Surroundings& surroundings) {
-  const storage::Identity& identity = memory.directory.identity();
+replica::Options MakeReplicaOptions(const config::Cluster& cluster, const DurableState& durable,
+                                    const NodeOptions& node_options) {
+  const storage::Identity& identity = durable.directory.identity();
   replica::Options options = replica::DefaultOptions(identity.node, identity.incarnation,
-                                                     memory.genesis.nodes, system::RandomBits());
-  options.listed = config::TableEntriesOf(cluster);
-  if (surroundings.checkpoint_bytes != 0) {
-    options.checkpoint_bytes = surroundings.checkpoint_bytes;
+                                                     durable.genesis.nodes, system::RandomBits());
+  options.listed = config::ToMemberEntries(cluster);
+  if (node_options.checkpoint_bytes != 0) {
+    options.checkpoint_bytes = node_options.checkpoint_bytes;
   }
   options.was_member = identity.formed.has_value();
-  options.joins = memory.joins;
-  options.key = chain::PublicHalf(memory.seed);
+  options.is_joining = durable.is_joining;
+  options.signer_key = chain::DerivePublicKey(durable.seed);
   return options;
 }
 
-net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
-                                    const storage::Identity& identity) {
+net::PeerNetworkOptions MakePeerOptions(const config::Cluster& cluster,
+                                        const storage::Identity& identity) {
   const config::NodeAddress& address = *cluster.Find(identity.node);
   net::PeerNetworkOptions options;
   options.self = identity.node;
@@ -91,7 +92,7 @@ net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
       options.peers.push_back({node.id, node.host, node.peer_port, node.key});
     }
   }
-  options.key = KeyOf(cluster);
+  options.key = OwnLinkKeys(cluster);
   options.plain_links = cluster.plain_links;
   options.checks_users = !cluster.insecure;
   options.allow_faults = cluster.allow_faults;
@@ -99,8 +100,8 @@ net::PeerNetworkOptions PeerOptions(const config::Cluster& cluster,
   return options;
 }
 
-door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
-                                    const storage::Identity& identity) {
+ports::NativePortOptions MakeNativePortOptions(const config::Cluster& cluster,
+                                               const storage::Identity& identity) {
   const config::NodeAddress& address = *cluster.Find(identity.node);
   return {.self = identity.node,
           .cluster = identity.cluster,
@@ -108,39 +109,40 @@ door::ClientDoorOptions DoorOptions(const config::Cluster& cluster,
           .host = config::ListenHost(cluster, identity.node),
           .client_port = address.client_port,
           .warn = [](const std::string& line) { spdlog::warn(line); },
-          .key = KeyOf(cluster),
-          .most_connections = ShareDescriptors(address, net::FileLimit()).client,
+          .key = OwnLinkKeys(cluster),
+          .max_connections = ComputeConnectionLimits(address, net::FileLimit()).client,
           .checks_users = !cluster.insecure};
 }
 
-Settings::Settings(config::Cluster cluster, const DurableState* memory, net::PeerNetwork* peers,
-                   door::Door* door, replica::Replica* replica, CertificateWatch* certificates)
+Settings::Settings(config::Cluster cluster, const DurableState* durable, net::PeerNetwork* peers,
+                   ports::ClientPort* port, replica::Replica* replica,
+                   CertificateMonitor* certificates)
     : cluster_(std::move(cluster)),
-      clients_(config::DigestOfClients(cluster_)),
-      memory_(memory),
+      clients_digest_(config::ClientsDigest(cluster_)),
+      durable_(durable),
       peers_(peers),
-      door_(door),
+      port_(port),
       replica_(replica),
       certificates_(certificates) {}
 
-void Settings::Follow(bool new_clients) {
+void Settings::ApplyContacts(bool new_clients) {
   const replica::Contacts& contacts = replica_->contacts();
-  followed_ = contacts.number;
+  contacts_version_ = contacts.number;
   replica_->SetLacksClusterKey(LacksClusterKey());
   PeerPlan plan = PlanPeers(contacts, cluster_, identity().node, identity().incarnation);
   peers_->SetPeers(std::move(plan.peers), std::move(plan.former));
   // Setting the callers ends the web page's streams, so do it only if they may have changed.
-  auto node_keys = NodeKeysOf(contacts.members, cluster_);
+  auto node_keys = CollectNodeKeys(contacts.members, cluster_);
   if (new_clients || node_keys != node_keys_) {
     node_keys_ = std::move(node_keys);
-    AdmitCallers();
+    UpdateCallers();
   }
-  SayIfItRunsElsewhere();
+  WarnIfMoved();
 }
 
-void Settings::AdmitCallers() {
-  const door::Callers known = CallersOf(cluster_, replica_->members());
-  door_->SetCallers(known, cluster_.plain_links);
+void Settings::UpdateCallers() {
+  const ports::Callers known = MakeCallers(cluster_, replica_->members());
+  port_->SetCallers(known, cluster_.plain_links);
   replica_->RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
   std::vector<api::Caller> callers;
   for (const auto& [key, caller] : known) {
@@ -149,14 +151,15 @@ void Settings::AdmitCallers() {
   replica_->SetCallers(callers);
 }
 
-void Settings::SayIfItRunsElsewhere() {
+void Settings::WarnIfMoved() {
   const NodeId self = identity().node;
   const Members& members = replica_->members();
   const Member* const own = members.Find(self);
-  const bool elsewhere = own != nullptr && members.changed != 0 &&
-                         HasItsPlace(members, self, identity().incarnation) &&
-                         PlaceOfNode(config::AddressOf(*own)) != PlaceOfNode(*cluster_.Find(self));
-  if (!std::exchange(runs_elsewhere_, elsewhere) && elsewhere) {
+  const bool elsewhere =
+      own != nullptr && members.changed_slot != 0 &&
+      IsListedInTable(members, self, identity().incarnation) &&
+      NodeEndpoint(config::ToNodeAddress(*own)) != NodeEndpoint(*cluster_.Find(self));
+  if (!std::exchange(has_moved_, elsewhere) && elsewhere) {
     spdlog::warn(
         "runs at another address than the chain knows ({}, client_port {}, peer_port {}): only a "
         "cluster file with the new address reaches it, until `cairn member update {}` records it",
@@ -164,14 +167,14 @@ void Settings::SayIfItRunsElsewhere() {
   }
 }
 
-void Settings::Describe(api::StatusReport* report) const {
-  report->listens = config::MemberOf(*cluster_.Find(identity().node)).address;
+void Settings::AddToReport(api::StatusReport* report) const {
+  report->listens = config::ToMember(*cluster_.Find(identity().node)).address;
   if (cluster_.own != nullptr) {
     // Report the key in use: after a reload, the file may list the node's next key.
     report->listens.key = cluster_.own->link.public_key.bytes;
   }
-  report->clients = clients_;
-  report->differences = DifferencesOf(replica_->members(), cluster_, identity().node);
+  report->clients = clients_digest_;
+  report->differences = DescribeFileDifferences(replica_->members(), cluster_, identity().node);
   if (HasWrongKey(cluster_)) {
     report->differences.push_back(
         "the cluster file has the cluster key " + cluster_.cluster_key +
@@ -179,18 +182,18 @@ void Settings::Describe(api::StatusReport* report) const {
         ": correct the file, or stop the node if it is in the wrong cluster");
   }
   const Members& members = replica_->members();
-  const auto joining = std::ranges::find(members.all, MemberRole::kJoining, &Member::role);
-  if (joining != members.all.end() && members.HasVoter(identity().node) && LacksClusterKey()) {
+  const auto joining = std::ranges::find(members.entries, MemberRole::kJoining, &Member::role);
+  if (joining != members.entries.end() && members.HasVoter(identity().node) && LacksClusterKey()) {
     report->AddNote(api::NoteCode::kNoClusterKey,
                     fmt::format("node {} gets no vote while the cluster file of node {} lacks the "
                                 "cluster key: {}",
-                                joining->id, identity().node, api::kLoadClusterKey));
+                                joining->id, identity().node, api::kClusterKeyAdvice));
   }
 }
 
 bool Settings::HasWrongKey(const config::Cluster& cluster) const {
-  const std::string& of_chain = replica_->heads().origin();
-  return !cluster.cluster_key.empty() && !of_chain.empty() && cluster.cluster_key != of_chain;
+  const std::string& chain_key = replica_->heads().origin();
+  return !cluster.cluster_key.empty() && !chain_key.empty() && cluster.cluster_key != chain_key;
 }
 
 Status Settings::CheckClusterKey(const config::Cluster& cluster) const {
@@ -211,13 +214,13 @@ Status Settings::CheckClusterKey(const config::Cluster& cluster) const {
 Result<api::FaultDone> Settings::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
   const Result<std::string> done =
-      cluster.ok() ? TakeFile(cluster.value()) : Result<std::string>(cluster.status());
+      cluster.ok() ? ApplyFile(cluster.value()) : Result<std::string>(cluster.status());
   if (!done.ok()) {
     spdlog::error("the old keys and clients stay: {}", done.status().message());
     return done.status();
   }
   spdlog::info(done.value());
-  return api::FaultDone{done.value(), config::AccessRulesOf(cluster_)};
+  return api::FaultDone{done.value(), config::BuildAccessRules(cluster_)};
 }
 
 Status Settings::CheckChanges(const config::Cluster& cluster) const {
@@ -227,7 +230,7 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
     return Status::Usage("node " + std::to_string(self) + " is no longer in " + cluster.path +
                          ": put it back, or stop it if it was removed; nothing was reloaded");
   }
-  if (PlaceOfNode(*own) != PlaceOfNode(*cluster_.Find(self)) || cluster.name != cluster_.name ||
+  if (NodeEndpoint(*own) != NodeEndpoint(*cluster_.Find(self)) || cluster.name != cluster_.name ||
       cluster.has_keys() != cluster_.has_keys()) {
     return Status::Usage("the name, this node's address or the use of keys has changed in " +
                          cluster.path +
@@ -238,8 +241,8 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
                          ": restart this node to apply the change; nothing was reloaded");
   }
   const Members& members = replica_->members();
-  for (const Member& member : members.all) {
-    if (members.changed == 0 && cluster.Find(member.id) == nullptr &&
+  for (const Member& member : members.entries) {
+    if (members.changed_slot == 0 && cluster.Find(member.id) == nullptr &&
         cluster_.Find(member.id) != nullptr) {
       return Status::Usage(
           "node " + std::to_string(member.id) + " is no longer in " + cluster.path +
@@ -251,65 +254,66 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
   return config::CheckListen(cluster, self, cluster_.listen);
 }
 
-bool Settings::TakeNodes(const config::Cluster& cluster) {
+bool Settings::ApplyNodes(const config::Cluster& cluster) {
   const NodeId self = identity().node;
   const bool moved =
-      !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, PlaceOfNode, PlaceOfNode);
+      !std::ranges::equal(cluster.nodes, cluster_.nodes, {}, NodeEndpoint, NodeEndpoint);
   std::vector<config::NodeAddress> nodes = cluster.nodes;
   config::NodeAddress& own = *std::ranges::find(nodes, self, &config::NodeAddress::id);
   own = *cluster_.Find(self);  // Keep the settings that this node runs with.
   own.key = cluster.Find(self)->key;
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;
-  clients_ = config::DigestOfClients(cluster_);
+  clients_digest_ = config::ClientsDigest(cluster_);
   cluster_.cluster_key = cluster.cluster_key;
   cluster_.plain_links = cluster.plain_links;
-  replica_->SetListed(config::TableEntriesOf(cluster_));
-  Follow(cluster_.has_keys());
+  replica_->SetListed(config::ToMemberEntries(cluster_));
+  ApplyContacts(cluster_.has_keys());
   peers_->SetPlainLinks(cluster_.plain_links);
   return moved;
 }
 
-Result<std::string> Settings::TakeFile(const config::Cluster& cluster) {
+Result<std::string> Settings::ApplyFile(const config::Cluster& cluster) {
   CAIRN_RETURN_IF_ERROR(CheckChanges(cluster));
   const NodeId self = identity().node;
-  const config::NodeAddress& runs = *cluster_.Find(self);
+  const config::NodeAddress& running = *cluster_.Find(self);
   const config::NodeAddress& file = *cluster.Find(self);
-  std::string more;
-  if (certificates_->has_tls() && file.tls.any()) {
+  std::string details;
+  if (certificates_->has_tls() && file.tls.enabled()) {
     // No step after this one can fail.
     if (const Status used = certificates_->Reload(file.tls); !used.ok()) {
       return Status::Usage(used.message() + "; nothing was reloaded: correct it, and reload again");
     }
-    more = "; loaded the certificate " + file.tls.certificate;
+    details = "; loaded the certificate " + file.tls.certificate;
     if (!file.tls.client_ca.empty()) {
-      more += "; client certificates are verified against " + file.tls.client_ca;
+      details += "; client certificates are verified against " + file.tls.client_ca;
     }
   }
-  std::vector<std::string> left = LeftForTheNextStart(runs, file);
+  std::vector<std::string> need_restart = SettingsNeedingRestart(running, file);
   if (cluster.allow_faults != cluster_.allow_faults) {
-    left.emplace_back("allow_faults");
+    need_restart.emplace_back("allow_faults");
   }
-  if (!left.empty()) {
-    more += "; restart this node to apply the change to " + text::JoinWords(left);
+  if (!need_restart.empty()) {
+    details += "; restart this node to apply the change to " + text::JoinWords(need_restart);
   }
   if (const std::string warning = config::WildcardWarning(cluster.clients); !warning.empty()) {
-    more += "; warning: " + warning;
+    details += "; warning: " + warning;
   }
-  if (TakeNodes(cluster)) {
-    more += "; updated the addresses of the other nodes";
+  if (ApplyNodes(cluster)) {
+    details += "; updated the addresses of the other nodes";
   }
-  for (const std::string& difference : DifferencesOf(replica_->members(), cluster_, self)) {
-    more += "; " + difference;
+  for (const std::string& difference :
+       DescribeFileDifferences(replica_->members(), cluster_, self)) {
+    details += "; " + difference;
   }
   if (!cluster.has_keys()) {
-    return "reloaded " + cluster.path + ", which has no keys or clients" + more;
+    return "reloaded " + cluster.path + ", which has no keys or clients" + details;
   }
   return "reloaded " + text::Plural(cluster_.nodes.size(), "node key") + " and " +
          text::Plural(cluster_.clients.size(), "client") + " from " + cluster_.path +
          (cluster_.plain_links ? "; clients without a key still have full access (plain_links)"
                                : "") +
-         more;
+         details;
 }
 
 }  // namespace cairn::node

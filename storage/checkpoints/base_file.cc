@@ -9,15 +9,15 @@
 namespace cairn::storage {
 
 Status BaseFile::Set(std::shared_ptr<CheckpointFile> file) {
-  Result<kv::Base> past = checkpoint::BaseOf(file->reader());
-  CAIRN_RETURN_IF_ERROR(past.status());
+  Result<kv::Base> kv_base = checkpoint::MakeBase(file->reader());
+  CAIRN_RETURN_IF_ERROR(kv_base.status());
   Result<std::vector<BlockPtr>> blocks = checkpoint::ReadBlocks(file->reader());
   CAIRN_RETURN_IF_ERROR(blocks.status());
   const std::lock_guard lock(mutex_);
   file_ = std::move(file);
-  past_ = std::move(past).value();
+  kv_base_ = std::move(kv_base).value();
   blocks_ = std::move(blocks).value();
-  slot_.store(past_.slot, std::memory_order_release);
+  slot_.store(kv_base_.slot, std::memory_order_release);
   return Status::Ok();
 }
 
@@ -26,9 +26,9 @@ std::shared_ptr<CheckpointFile> BaseFile::get() const {
   return file_;
 }
 
-kv::Base BaseFile::past() const {
+kv::Base BaseFile::kv_base() const {
   const std::lock_guard lock(mutex_);
-  return past_;
+  return kv_base_;
 }
 
 std::vector<BlockPtr> BaseFile::blocks() const {
@@ -36,7 +36,7 @@ std::vector<BlockPtr> BaseFile::blocks() const {
   return blocks_;
 }
 
-Result<BlockPtr> BaseFile::Read(Slot slot) const {
+Result<BlockPtr> BaseFile::ReadBlock(Slot slot) const {
   const std::lock_guard lock(mutex_);
   const auto kept = std::ranges::lower_bound(blocks_, slot, {}, &Block::slot);
   if (kept == blocks_.end() || (*kept)->slot() != slot) {

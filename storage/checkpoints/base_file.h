@@ -26,17 +26,17 @@ class BaseFile {
   [[nodiscard]] Slot slot() const { return slot_.load(std::memory_order_acquire); }
   /// Returns null if there is no base.
   [[nodiscard]] std::shared_ptr<CheckpointFile> get() const;
-  [[nodiscard]] kv::Base past() const;
+  [[nodiscard]] kv::Base kv_base() const;
   /// Returns the blocks that the file keeps, in slot order.
   [[nodiscard]] std::vector<BlockPtr> blocks() const;
   /// Returns kNotFound if the file keeps no block for the slot.
-  [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
+  [[nodiscard]] Result<BlockPtr> ReadBlock(Slot slot) const;
 
  private:
   std::atomic<Slot> slot_ = 0;
   mutable std::mutex mutex_;  // Guards the members below.
   std::shared_ptr<CheckpointFile> file_;
-  kv::Base past_;
+  kv::Base kv_base_;
   std::vector<BlockPtr> blocks_;
 };
 

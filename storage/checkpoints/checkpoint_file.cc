@@ -60,38 +60,38 @@ struct CheckpointFile::Shared {
 
   /// Opens the path for writing. Fails if another file has replaced this one under that name.
   [[nodiscard]] Result<FileDescriptor> OpenForRepair() const {
-    FileDescriptor repaired(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-    struct stat mine{};
-    struct stat named{};
-    if (!repaired.valid() || ::fstat(file.get(), &mine) != 0 ||
-        ::fstat(repaired.get(), &named) != 0) {
+    FileDescriptor writable(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    struct stat opened{};
+    struct stat current{};
+    if (!writable.valid() || ::fstat(file.get(), &opened) != 0 ||
+        ::fstat(writable.get(), &current) != 0) {
       return SystemError("repair", path, errno);
     }
-    if (mine.st_dev != named.st_dev || mine.st_ino != named.st_ino) {
+    if (opened.st_dev != current.st_dev || opened.st_ino != current.st_ino) {
       return Status::Other("could not repair " + path + ": another file has taken its name.");
     }
-    return repaired;
+    return writable;
   }
 
   /// Adds the path to a kIntegrity message. Other errors already contain it.
-  [[nodiscard]] Status Named(const Status& status) const {
+  [[nodiscard]] Status WithPath(const Status& status) const {
     return status.code() == Code::kIntegrity ? Status::Integrity(path + ": " + status.message())
                                              : status;
   }
 
-  void Note(std::size_t part, bool is_damaged) {
+  void SetDamaged(std::size_t part, bool is_damaged) {
     const std::lock_guard lock(mutex);
     if (is_damaged) {
-      damaged.insert(part);
+      damaged_parts.insert(part);
     } else {
-      damaged.erase(part);
+      damaged_parts.erase(part);
     }
   }
 
   std::string path;
   FileDescriptor file;
   std::mutex mutex;  // Guards `damaged_parts`.
-  std::set<std::size_t> damaged;
+  std::set<std::size_t> damaged_parts;
 };
 
 CheckpointFile::CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint::IndexPtr index)
@@ -101,31 +101,31 @@ CheckpointFile::CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint
           [shared](std::uint64_t offset, std::size_t length) {
             return shared->Read(offset, length);
           },
-          [shared](std::size_t part) { shared->Note(part, true); }) {}
+          [shared](std::size_t part) { shared->SetDamaged(part, true); }) {}
 
 Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Open(const std::string& directory,
                                                              Slot slot, const Hash& digest) {
   const Result<std::shared_ptr<Shared>> shared = Shared::Open(CheckpointPath(directory, slot));
   CAIRN_RETURN_IF_ERROR(shared.status());
   const Result<checkpoint::IndexPtr> index = shared.value()->ReadIndex();
-  const Status status =
-      index.ok() ? index.value()->Expect(slot, digest.IsZero() ? index.value()->digest() : digest)
-                 : index.status();
+  const Status status = index.ok() ? index.value()->CheckSlotAndDigest(
+                                         slot, digest.IsZero() ? index.value()->digest() : digest)
+                                   : index.status();
   if (!status.ok()) {
-    return shared.value()->Named(status);
+    return shared.value()->WithPath(status);
   }
   return std::shared_ptr<CheckpointFile>(new CheckpointFile(shared.value(), index.value()));
 }
 
-Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Attach(const std::string& path,
-                                                               const checkpoint::IndexPtr& index) {
+Result<std::shared_ptr<CheckpointFile>> CheckpointFile::OpenWithIndex(
+    const std::string& path, const checkpoint::IndexPtr& index) {
   const Result<std::shared_ptr<Shared>> shared = Shared::Open(path);
   CAIRN_RETURN_IF_ERROR(shared.status());
   return std::shared_ptr<CheckpointFile>(new CheckpointFile(shared.value(), index));
 }
 
-Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Mend(const std::string& directory,
-                                                             const checkpoint::IndexPtr& index) {
+Result<std::shared_ptr<CheckpointFile>> CheckpointFile::RestoreIndex(
+    const std::string& directory, const checkpoint::IndexPtr& index) {
   const std::string folder = CheckpointFolder(directory);
   const std::string path = CheckpointPath(directory, index->slot());
   CAIRN_RETURN_IF_ERROR(MakeDirectories(folder));
@@ -133,7 +133,7 @@ Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Mend(const std::string& 
   if (!created.valid()) {
     return SystemError("make", path, errno);
   }
-  Result<std::shared_ptr<CheckpointFile>> file = Attach(path, index);
+  Result<std::shared_ptr<CheckpointFile>> file = OpenWithIndex(path, index);
   Status status = file.ok() ? file.value()->RewriteIndex() : file.status();
   status = status.ok() ? SyncDirectory(folder) : status;
   return status.ok() ? std::move(file) : status;
@@ -141,59 +141,59 @@ Result<std::shared_ptr<CheckpointFile>> CheckpointFile::Mend(const std::string& 
 
 const std::string& CheckpointFile::path() const { return shared_->path; }
 
-std::vector<std::size_t> CheckpointFile::damaged() const {
+std::vector<std::size_t> CheckpointFile::damaged_parts() const {
   const std::lock_guard lock(shared_->mutex);
-  return {shared_->damaged.begin(), shared_->damaged.end()};
+  return {shared_->damaged_parts.begin(), shared_->damaged_parts.end()};
 }
 
-Status CheckpointFile::Verify(const CheckpointProgress& goes_on) const {
+Status CheckpointFile::Verify(const CheckpointProgress& on_progress) const {
   // Drop the cached pages, which would hide damage on the disk.
   (void)::posix_fadvise(shared_->file.get(), 0, 0, POSIX_FADV_DONTNEED);
-  Status first;
-  for (std::size_t part = 0; part < index()->parts(); ++part) {
+  Status first_error;
+  for (std::size_t part = 0; part < index()->part_count(); ++part) {
     Status status = reader_.ReadPart(part).status();
     if (status.ok()) {
-      shared_->Note(part, false);
+      shared_->SetDamaged(part, false);
     } else if (status.code() != Code::kIntegrity) {
       return status;
-    } else if (first.ok()) {
-      first = status;
+    } else if (first_error.ok()) {
+      first_error = status;
     }
-    if (goes_on && !goes_on(index()->LengthOf(part))) {
+    if (on_progress && !on_progress(index()->PartLength(part))) {
       return Status::Unavailable("the check of " + path() + " was stopped.");
     }
   }
-  if (!first.ok()) {
-    return shared_->Named(first);
+  if (!first_error.ok()) {
+    return shared_->WithPath(first_error);
   }
   const Result<checkpoint::IndexPtr> stored = shared_->ReadIndex();
   if (stored.ok() && stored.value()->bytes() != index()->bytes()) {
-    return shared_->Named(Status::Integrity("the index of a checkpoint has changed"));
+    return shared_->WithPath(Status::Integrity("the index of a checkpoint has changed"));
   }
-  return shared_->Named(stored.status());
+  return shared_->WithPath(stored.status());
 }
 
 Status CheckpointFile::ReplacePart(std::size_t part, std::string_view bytes) {
-  CAIRN_RETURN_IF_ERROR(index()->Check(part, bytes));
+  CAIRN_RETURN_IF_ERROR(index()->CheckPart(part, bytes));
   const Result<FileDescriptor> file = shared_->OpenForRepair();
   CAIRN_RETURN_IF_ERROR(file.status());
-  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), bytes, index()->OffsetOf(part)));
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), bytes, index()->PartOffset(part)));
   if (::fsync(file->get()) != 0) {
     return SystemError("sync", path(), errno);
   }
-  shared_->Note(part, false);
+  shared_->SetDamaged(part, false);
   return Status::Ok();
 }
 
 Status CheckpointFile::RewriteIndex() {
   const Result<FileDescriptor> file = shared_->OpenForRepair();
   CAIRN_RETURN_IF_ERROR(file.status());
-  const checkpoint::Index& whole = *index();
-  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), checkpoint::kFileStart, 0));
-  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), whole.bytes(), whole.offset()));
-  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), whole.FileEnd(),
-                                whole.file_bytes() - checkpoint::kFileEndBytes));
-  if (::ftruncate(file->get(), static_cast<off_t>(whole.file_bytes())) != 0) {
+  const checkpoint::Index& cached = *index();
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), checkpoint::kFileHeader, 0));
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), cached.bytes(), cached.offset()));
+  CAIRN_RETURN_IF_ERROR(WriteAt(file.value(), path(), cached.EncodeFooter(),
+                                cached.file_bytes() - checkpoint::kFooterBytes));
+  if (::ftruncate(file->get(), static_cast<off_t>(cached.file_bytes())) != 0) {
     return SystemError("cut", path(), errno);
   }
   return ::fsync(file->get()) == 0 ? Status::Ok() : SystemError("sync", path(), errno);

@@ -28,8 +28,8 @@ class CheckpointFile {
                                                       const Hash& digest);
   /// Durably writes a peer's index into a file that Open found missing or damaged, and keeps the
   /// existing parts. Call Verify afterwards to find the parts that must be fetched.
-  static Result<std::shared_ptr<CheckpointFile>> Mend(const std::string& directory,
-                                                      const checkpoint::IndexPtr& index);
+  static Result<std::shared_ptr<CheckpointFile>> RestoreIndex(const std::string& directory,
+                                                              const checkpoint::IndexPtr& index);
 
   /// Returns a reader for core/checkpoint/contents.h. Copies of the reader keep the file open.
   [[nodiscard]] const checkpoint::FileReader& reader() const { return reader_; }
@@ -37,10 +37,10 @@ class CheckpointFile {
   [[nodiscard]] const std::string& path() const;
 
   /// Returns the parts that a read has found damaged and that are not yet replaced, ascending.
-  [[nodiscard]] std::vector<std::size_t> damaged() const;
+  [[nodiscard]] std::vector<std::size_t> damaged_parts() const;
   /// Reads the whole file from disk, and returns kIntegrity if it is damaged. If damaged_parts() is
   /// empty then, the damage is outside the parts, and RewriteIndex repairs it.
-  [[nodiscard]] Status Verify(const CheckpointProgress& goes_on = {}) const;
+  [[nodiscard]] Status Verify(const CheckpointProgress& on_progress = {}) const;
 
   /// Durably overwrites a part. Returns kIntegrity and writes nothing if `bytes` is not that part.
   Status ReplacePart(std::size_t part, std::string_view bytes);
@@ -48,11 +48,11 @@ class CheckpointFile {
   Status RewriteIndex();
 
  private:
-  friend class NewCheckpoint;
+  friend class CheckpointBuilder;
   struct Shared;
   CheckpointFile(const std::shared_ptr<Shared>& shared, checkpoint::IndexPtr index);
-  static Result<std::shared_ptr<CheckpointFile>> Attach(const std::string& path,
-                                                        const checkpoint::IndexPtr& index);
+  static Result<std::shared_ptr<CheckpointFile>> OpenWithIndex(const std::string& path,
+                                                               const checkpoint::IndexPtr& index);
 
   std::shared_ptr<Shared> shared_;
   checkpoint::FileReader reader_;

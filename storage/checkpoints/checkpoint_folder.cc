@@ -11,15 +11,15 @@ namespace cairn::storage {
 namespace {
 
 /// Returns the slots in ascending order.
-Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
-                                                std::string_view ending) {
-  const Result<std::vector<std::string>> names = ListFiles(CheckpointFolder(directory), ending);
+Result<std::vector<Slot>> ListCheckpointsWithSuffix(const std::string& directory,
+                                                    std::string_view suffix) {
+  const Result<std::vector<std::string>> names = ListFiles(CheckpointFolder(directory), suffix);
   CAIRN_RETURN_IF_ERROR(names.status());
   std::vector<Slot> slots;
   for (const std::string& name : names.value()) {
     Slot slot = 0;
     std::from_chars(name.data(), name.data() + name.size(), slot);
-    if (name == std::to_string(slot).append(ending)) {
+    if (name == std::to_string(slot).append(suffix)) {
       slots.push_back(slot);
     }
   }
@@ -27,14 +27,14 @@ Result<std::vector<Slot>> CheckpointsEndingWith(const std::string& directory,
   return slots;
 }
 
-Status DeleteCheckpoints(const std::string& directory, std::string_view ending, Slot below) {
-  const Result<std::vector<Slot>> slots = CheckpointsEndingWith(directory, ending);
+Status DeleteCheckpoints(const std::string& directory, std::string_view suffix, Slot below) {
+  const Result<std::vector<Slot>> slots = ListCheckpointsWithSuffix(directory, suffix);
   CAIRN_RETURN_IF_ERROR(slots.status());
   for (const Slot slot : slots.value()) {
     if (slot >= below) {
       break;
     }
-    const std::string path = CheckpointPath(directory, slot).append(ending);
+    const std::string path = CheckpointPath(directory, slot).append(suffix);
     const GradualDeletion gradual(path);
     CAIRN_RETURN_IF_ERROR(DeleteDurably(path));
   }
@@ -52,7 +52,7 @@ std::string CheckpointPath(const std::string& directory, Slot slot) {
 }
 
 Result<std::vector<Slot>> ListCheckpoints(const std::string& directory) {
-  return CheckpointsEndingWith(directory, "");
+  return ListCheckpointsWithSuffix(directory, "");
 }
 
 Status DeleteCheckpointsBelow(const std::string& directory, Slot slot) {
@@ -60,8 +60,8 @@ Status DeleteCheckpointsBelow(const std::string& directory, Slot slot) {
 }
 
 Status DeleteUnfinishedCheckpoints(const std::string& directory) {
-  CAIRN_RETURN_IF_ERROR(DeleteCheckpoints(directory, kWrittenCheckpointEnding, ~Slot{0}));
-  return DeleteCheckpoints(directory, kFetchedCheckpointEnding, ~Slot{0});
+  CAIRN_RETURN_IF_ERROR(DeleteCheckpoints(directory, kWrittenCheckpointSuffix, ~Slot{0}));
+  return DeleteCheckpoints(directory, kFetchedCheckpointSuffix, ~Slot{0});
 }
 
 }  // namespace cairn::storage

@@ -15,8 +15,8 @@
 
 namespace cairn::storage {
 
-inline constexpr std::string_view kWrittenCheckpointEnding = ".new";
-inline constexpr std::string_view kFetchedCheckpointEnding = ".parts";
+inline constexpr std::string_view kWrittenCheckpointSuffix = ".new";
+inline constexpr std::string_view kFetchedCheckpointSuffix = ".parts";
 
 /// `directory` is the data directory, as everywhere in storage/checkpoints.
 [[nodiscard]] std::string CheckpointFolder(const std::string& directory);

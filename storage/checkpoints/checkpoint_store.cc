@@ -13,15 +13,15 @@
 
 namespace cairn::storage {
 
-replica::Part PartFor(const replica::FetchPart& ask, const CheckpointFile* file) {
-  const bool has_it =
-      file != nullptr && file->index()->slot() == ask.slot && file->index()->digest() == ask.digest;
-  if (ask.of_index) {
-    return replica::PieceOfIndex(ask, has_it ? file->index()->bytes() : std::string_view());
+replica::Part AnswerFetchPart(const replica::FetchPart& request, const CheckpointFile* file) {
+  const bool matches = file != nullptr && file->index()->slot() == request.slot &&
+                       file->index()->digest() == request.digest;
+  if (request.of_index) {
+    return replica::MakeIndexChunk(request, matches ? file->index()->bytes() : std::string_view());
   }
-  replica::Part part{.slot = ask.slot, .at = ask.at};
-  if (has_it) {
-    if (Result<std::string> bytes = file->reader().ReadPart(ask.at); bytes.ok()) {
+  replica::Part part{.slot = request.slot, .at = request.at};
+  if (matches) {
+    if (Result<std::string> bytes = file->reader().ReadPart(request.at); bytes.ok()) {
       part.bytes = std::move(bytes).value();
     }
   }
@@ -53,52 +53,52 @@ Result<std::vector<replica::HeldFile>> CheckpointStore::Load(
 }
 
 void CheckpointStore::Add(File file, Micros taken_at) {
-  Held& held = files_[file->index()->slot()];
-  if (held.file != nullptr) {
-    discarded_.push_back(std::move(held.file));  // The new file has replaced it on disk.
+  Entry& entry = files_[file->index()->slot()];
+  if (entry.file != nullptr) {
+    discarded_files_.push_back(std::move(entry.file));  // The new file has replaced it on disk.
   }
-  held = {std::move(file), taken_at};
+  entry = {std::move(file), taken_at};
 }
 
 CheckpointStore::File CheckpointStore::Find(Slot slot) const {
-  if (const auto held = files_.find(slot); held != files_.end()) {
-    return held->second.file;
+  if (const auto entry = files_.find(slot); entry != files_.end()) {
+    return entry->second.file;
   }
   return base_->slot() == slot ? base_->get() : nullptr;
 }
 
 Micros CheckpointStore::TakenAt(Slot slot) const {
-  const auto held = files_.find(slot);
-  return held == files_.end() ? 0 : held->second.taken_at;
+  const auto entry = files_.find(slot);
+  return entry == files_.end() ? 0 : entry->second.taken_at;
 }
 
 std::uint64_t CheckpointStore::bytes() const {
   std::uint64_t sum = 0;
-  for (const auto& [slot, held] : files_) {
-    sum += held.file->index()->file_bytes();
+  for (const auto& [slot, entry] : files_) {
+    sum += entry.file->index()->file_bytes();
   }
   return sum;
 }
 
-Result<BlockPtr> CheckpointStore::Store(const replica::FileStep& step,
-                                        const CheckpointProgress& goes_on) {
+Result<BlockPtr> CheckpointStore::Execute(const replica::FileStep& step,
+                                          const CheckpointProgress& on_progress) {
   using Kind = replica::FileStep::Kind;
   CAIRN_CHECK(step.kind != Kind::kMend, "a part is repaired in the open file");
   // The file returns to unfinished_file_ only if this step succeeds and more steps follow.
-  std::unique_ptr<NewCheckpoint> file = std::move(unfinished_);
+  std::unique_ptr<CheckpointBuilder> file = std::move(unfinished_file_);
   if (step.kind == Kind::kBegin) {
     file.reset();  // The new file may have the same name.
-    auto begun = NewCheckpoint::Begin(directory_, step.index);
-    CAIRN_RETURN_IF_ERROR(begun.status());
-    unfinished_ = std::move(begun).value();
+    auto builder = CheckpointBuilder::Begin(directory_, step.index);
+    CAIRN_RETURN_IF_ERROR(builder.status());
+    unfinished_file_ = std::move(builder).value();
   } else if (step.kind == Kind::kPart && file != nullptr) {
-    CAIRN_RETURN_IF_ERROR(file->Put(step.part, step.bytes));
-    unfinished_ = std::move(file);
+    CAIRN_RETURN_IF_ERROR(file->PutPart(step.part, step.bytes));
+    unfinished_file_ = std::move(file);
   } else if (step.kind == Kind::kFinish && file != nullptr) {
-    const auto whole = file->Finish(goes_on);
-    CAIRN_RETURN_IF_ERROR(whole.status());
-    Result<BlockPtr> block = checkpoint::ReadBlock(whole.value()->reader(), step.index->slot());
-    finished_ = block.ok() ? whole.value() : nullptr;
+    const auto finished = file->Finish(on_progress);
+    CAIRN_RETURN_IF_ERROR(finished.status());
+    Result<BlockPtr> block = checkpoint::ReadBlock(finished.value()->reader(), step.index->slot());
+    finished_file_ = block.ok() ? finished.value() : nullptr;
     return block;
   }
   return BlockPtr();
@@ -111,15 +111,14 @@ void CheckpointStore::Post(replica::FileStep step) {
   if (step.kind == Kind::kMend) {
     base = base_->get();
     CAIRN_CHECK(base != nullptr, "only the base's file is repaired");
-    ++repairs_;
+    ++pending_repairs_;
   } else if (step.kind == Kind::kBegin || step.kind == Kind::kDrop) {
-    ++fetch_;
+    ++current_fetch_;
     std::erase_if(outcomes_, [](const Outcome& outcome) { return !outcome.is_repair; });
   }
-  backlog_ += step.bytes.size();
-  writer_.Post([this, step = std::move(step), base = std::move(base), fetch = fetch_.load()] {
-    RunStep(step, base, fetch);
-  });
+  backlog_bytes_ += step.bytes.size();
+  writer_.Post([this, step = std::move(step), base = std::move(base),
+                fetch = current_fetch_.load()] { RunStep(step, base, fetch); });
 }
 
 void CheckpointStore::RunStep(const replica::FileStep& step, const File& base,
@@ -127,16 +126,17 @@ void CheckpointStore::RunStep(const replica::FileStep& step, const File& base,
   Outcome outcome{.is_repair = base != nullptr, .slot = step.index ? step.index->slot() : 0};
   if (outcome.is_repair) {
     outcome.status = base->ReplacePart(step.part, step.bytes);
-  } else if (fetch == fetch_) {
-    const Result<BlockPtr> block = Store(step, [&](std::size_t) { return fetch == fetch_; });
+  } else if (fetch == current_fetch_) {
+    const Result<BlockPtr> block =
+        Execute(step, [&](std::size_t) { return fetch == current_fetch_; });
     outcome.status = block.status();
     outcome.block = block.ok() ? block.value() : nullptr;
-    outcome.file = std::move(finished_);
+    outcome.file = std::move(finished_file_);
   }
   const std::lock_guard lock(mutex_);
-  backlog_ -= step.bytes.size();
-  repairs_ -= outcome.is_repair ? 1 : 0;
-  if (outcome.is_repair || (fetch == fetch_ && (outcome.block || !outcome.status.ok()))) {
+  backlog_bytes_ -= step.bytes.size();
+  pending_repairs_ -= outcome.is_repair ? 1 : 0;
+  if (outcome.is_repair || (fetch == current_fetch_ && (outcome.block || !outcome.status.ok()))) {
     outcomes_.push_back(std::move(outcome));
   }
 }
@@ -152,38 +152,38 @@ std::vector<CheckpointStore::Outcome> CheckpointStore::TakeOutcomes() {
 }
 
 Status CheckpointStore::Discard(Slot slot) {
-  auto held = files_.extract(slot);
-  if (held.empty()) {
+  auto entry = files_.extract(slot);
+  if (entry.empty()) {
     return Status::Ok();
   }
-  const std::string& path = discarded_.emplace_back(std::move(held.mapped().file))->path();
+  const std::string& path = discarded_files_.emplace_back(std::move(entry.mapped().file))->path();
   // No sync is needed: if a power loss brings the file back, the node discards it again.
   return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Status::Ok()
                                                         : SystemError("delete", path, errno);
 }
 
-void CheckpointStore::OnBaseMoved(File before) {
+void CheckpointStore::OnBaseMoved(File previous) {
   const auto above = files_.upper_bound(base_->slot());
-  for (auto held = files_.begin(); held != above; ++held) {
-    discarded_.push_back(std::move(held->second.file));
+  for (auto entry = files_.begin(); entry != above; ++entry) {
+    discarded_files_.push_back(std::move(entry->second.file));
   }
   files_.erase(files_.begin(), above);
-  discarded_.push_back(std::move(before));
+  discarded_files_.push_back(std::move(previous));
 }
 
 Status CheckpointStore::PollDeletion(Slot ledger_base) {
   if (closer_.IsBusy()) {
     return Status::Ok();
   }
-  Status earlier = std::exchange(deleted_, {});
-  is_closing_ = !discarded_.empty();
+  Status earlier_status = std::exchange(delete_status_, {});
+  is_closing_ = !discarded_files_.empty();
   if (is_closing_) {
-    closer_.Post([this, ledger_base, files = std::exchange(discarded_, {})]() mutable {
+    closer_.Post([this, ledger_base, files = std::exchange(discarded_files_, {})]() mutable {
       files.clear();
-      deleted_ = DeleteCheckpointsBelow(directory_, ledger_base);
+      delete_status_ = DeleteCheckpointsBelow(directory_, ledger_base);
     });
   }
-  return earlier;
+  return earlier_status;
 }
 
 }  // namespace cairn::storage

@@ -20,13 +20,14 @@
 #include "base/system/worker.h"
 #include "core/replica/effects.h"
 #include "storage/checkpoints/base_file.h"
-#include "storage/checkpoints/new_checkpoint.h"
+#include "storage/checkpoints/checkpoint_builder.h"
 
 namespace cairn::storage {
 
 /// Returns the reply to a peer's request for a part. The reply has no bytes if `file` is null or is
 /// not the requested checkpoint, or if the part is damaged.
-[[nodiscard]] replica::Part PartFor(const replica::FetchPart& ask, const CheckpointFile* file);
+[[nodiscard]] replica::Part AnswerFetchPart(const replica::FetchPart& request,
+                                            const CheckpointFile* file);
 
 class CheckpointStore {
  public:
@@ -46,7 +47,7 @@ class CheckpointStore {
                            std::shared_ptr<const BaseFile> base = std::make_shared<BaseFile>())
       : directory_(std::move(directory)), base_(std::move(base)) {}
   /// Cancels the queued steps and deletes an unfinished file.
-  ~CheckpointStore() { ++fetch_; }
+  ~CheckpointStore() { ++current_fetch_; }
 
   /// Opens the files above the base, and returns them and the base's file in slot order. Deletes a
   /// damaged file and reports it to `warn`: the node fetches it again if it is needed.
@@ -63,27 +64,28 @@ class CheckpointStore {
   /// Runs any step but kMend on the calling thread, and may block for long. Returns the block at
   /// the file's slot after kFinish, otherwise null. An error drops the file, and its remaining
   /// steps do nothing. Don't use both Execute and Post on one store.
-  Result<BlockPtr> Store(const replica::FileStep& step, const CheckpointProgress& goes_on = {});
+  Result<BlockPtr> Execute(const replica::FileStep& step,
+                           const CheckpointProgress& on_progress = {});
   /// Queues a step for a worker. kBegin and kDrop cancel the previous fetch without an outcome.
   void Post(replica::FileStep step);
   /// Returns the new outcomes of Post, and adds the finished files to the store.
   [[nodiscard]] std::vector<Outcome> TakeOutcomes();
   /// Returns the bytes of the queued parts.
-  [[nodiscard]] std::size_t backlog() const { return backlog_; }
-  [[nodiscard]] bool is_repairing() const { return repairs_ > 0; }
+  [[nodiscard]] std::size_t backlog_bytes() const { return backlog_bytes_; }
+  [[nodiscard]] bool is_repairing() const { return pending_repairs_ > 0; }
 
   /// Deletes a file above the base, if it exists. The store drops the file even after an error.
   [[nodiscard]] Status Discard(Slot slot);
   /// Releases the files up to the new base, and `previous`, the old base's file (may be null).
-  void OnBaseMoved(File before);
+  void OnBaseMoved(File previous);
   /// Has a worker close the discarded files and delete the files below `ledger_base`. Returns the
   /// error of an earlier deletion, once. Call it every tick, while holding no discarded file.
   [[nodiscard]] Status PollDeletion(Slot ledger_base);
   /// Returns true while a discarded file still takes disk space.
-  [[nodiscard]] bool is_deleting() const { return !discarded_.empty() || is_closing_; }
+  [[nodiscard]] bool is_deleting() const { return !discarded_files_.empty() || is_closing_; }
 
  private:
-  struct Held {
+  struct Entry {
     File file = nullptr;
     Micros taken_at = 0;
   };
@@ -91,20 +93,20 @@ class CheckpointStore {
 
   const std::string directory_;
   const std::shared_ptr<const BaseFile> base_;
-  std::map<Slot, Held> files_;
+  std::map<Slot, Entry> files_;
 
   // Only the thread that calls Execute uses these two files.
-  std::unique_ptr<NewCheckpoint> unfinished_;
-  File finished_;
-  std::mutex mutex_;                      // Guards outcomes_, and writes to the three counters.
-  std::atomic<std::uint64_t> fetch_ = 0;  // Steps of earlier fetches are skipped.
-  std::atomic<std::size_t> backlog_ = 0;
-  std::atomic<std::size_t> repairs_ = 0;
+  std::unique_ptr<CheckpointBuilder> unfinished_file_;
+  File finished_file_;
+  std::mutex mutex_;  // Guards outcomes_, and writes to the three counters.
+  std::atomic<std::uint64_t> current_fetch_ = 0;  // Steps of earlier fetches are skipped.
+  std::atomic<std::size_t> backlog_bytes_ = 0;
+  std::atomic<std::size_t> pending_repairs_ = 0;
   std::vector<Outcome> outcomes_;
 
-  std::vector<File> discarded_;
+  std::vector<File> discarded_files_;
   bool is_closing_ = false;
-  Status deleted_;  // Owned by closer_ while that is busy.
+  Status delete_status_;  // Owned by closer_ while that is busy.
 
   // Declared last: they use the other members.
   system::Worker closer_;

@@ -15,19 +15,19 @@ namespace cairn::storage {
 namespace {
 
 /// Marks a derived folder that is being loaded or deleted.
-constexpr char kLoadingEnding[] = ".new";
+constexpr char kLoadingSuffix[] = ".new";
 
-Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFile* base,
-                      bool verifies) {
+Status LoadBaseFile(const std::string& directory, const Ledger& ledger, BaseFile* base,
+                    bool verify) {
   const auto file = CheckpointFile::Open(directory, ledger.base(), ledger.base_digest());
   if (file.status().code() == Code::kNotFound) {
     return Status::Integrity("the file " + CheckpointPath(directory, ledger.base()) +
                              ", which replaces the pruned blocks, is missing");
   }
-  CAIRN_RETURN_IF_ERROR(file.ok() && verifies ? file.value()->Verify() : file.status());
+  CAIRN_RETURN_IF_ERROR(file.ok() && verify ? file.value()->Verify() : file.status());
   CAIRN_RETURN_IF_ERROR(base->Set(file.value()));
-  const Result<BlockPtr> own = ledger.Read(ledger.base());
-  if (own.ok() && own.value()->hash != base->blocks().back()->hash) {
+  const Result<BlockPtr> ledger_block = ledger.Read(ledger.base());
+  if (ledger_block.ok() && ledger_block.value()->hash != base->blocks().back()->hash) {
     return Status::Integrity("the file " + file.value()->path() +
                              " has another block at its slot than the ledger");
   }
@@ -37,11 +37,11 @@ Status OpenFileOfBase(const std::string& directory, const Ledger& ledger, BaseFi
 }  // namespace
 
 Status OpenBase(const std::string& directory, Ledger* ledger, const std::shared_ptr<BaseFile>& base,
-                bool verifies) {
+                bool verify) {
   if (ledger->base() > 0) {
-    CAIRN_RETURN_IF_ERROR(OpenFileOfBase(directory, *ledger, base.get(), verifies));
+    CAIRN_RETURN_IF_ERROR(LoadBaseFile(directory, *ledger, base.get(), verify));
   }
-  ledger->SetKeptBlocks([base](Slot slot) { return base->Read(slot); });
+  ledger->SetKeptBlocks([base](Slot slot) { return base->ReadBlock(slot); });
   return Status::Ok();
 }
 
@@ -52,9 +52,9 @@ Status MoveBase(std::shared_ptr<CheckpointFile> file, Ledger* ledger, BaseFile* 
   return Status::Ok();
 }
 
-Status DeleteDerived(const std::string& directory, const std::string& name) {
+Status DeleteDerivedFolder(const std::string& directory, const std::string& name) {
   const std::string path = AbsolutePath(directory) + "/" + name;
-  const std::string unfinished = path + kLoadingEnding;
+  const std::string unfinished = path + kLoadingSuffix;
   const Result<bool> exists = Exists(path);
   Status status = exists.ok() ? DeleteTree(unfinished) : exists.status();
   if (status.ok() && exists.value()) {
@@ -74,27 +74,27 @@ Status DeleteDerived(const std::string& directory, const std::string& name) {
 Status LoadState(const std::string& directory, const CheckpointFile& base, State::Options options,
                  const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   const std::string path = AbsolutePath(directory) + "/" + options.name;
-  Status status = DeleteDerived(directory, options.name);
+  Status status = DeleteDerivedFolder(directory, options.name);
   CAIRN_RETURN_IF_ERROR(status);
-  const std::uint64_t all = base.index()->file_bytes();
+  const std::uint64_t total = base.index()->file_bytes();
   std::uint64_t done = 0;
-  options.name += kLoadingEnding;
+  options.name += kLoadingSuffix;
   options.on_damage = nullptr;
   {
     const Result<std::unique_ptr<State>> state = State::Open(directory, options);
     status = !state.ok() ? state.status()
                          : state.value()->LoadBase(base.reader(), [&](std::size_t bytes) {
-                             done = std::min(all, done + bytes);
-                             progress(done, all);
+                             done = std::min(total, done + bytes);
+                             progress(done, total);
                            });
   }
-  return status.ok() ? MoveDurably(path + kLoadingEnding, path) : status;
+  return status.ok() ? MoveDurably(path + kLoadingSuffix, path) : status;
 }
 
-Status TidyAroundBase(const std::string& directory, Slot base) {
+Status DeleteCrashLeftovers(const std::string& directory, Slot base) {
   CAIRN_RETURN_IF_ERROR(DeleteUnfinishedCheckpoints(directory));
   for (const char* const name : {"/state", "/versions"}) {
-    CAIRN_RETURN_IF_ERROR(DeleteTree(AbsolutePath(directory) + name + kLoadingEnding));
+    CAIRN_RETURN_IF_ERROR(DeleteTree(AbsolutePath(directory) + name + kLoadingSuffix));
   }
   return base > 0 ? DeleteCheckpointsBelow(directory, base) : Status::Ok();
 }

@@ -17,7 +17,7 @@ namespace cairn::storage {
 /// after later moves. If `verify` is set, reads the whole file first. Returns kIntegrity if the
 /// file is missing or damaged, or if its last block differs from the ledger's; otherwise kOther.
 [[nodiscard]] Status OpenBase(const std::string& directory, Ledger* ledger,
-                              const std::shared_ptr<BaseFile>& base, bool verifies);
+                              const std::shared_ptr<BaseFile>& base, bool verify);
 
 /// Makes `file` the base: first for all readers, then durably with one ledger commit. The ledger
 /// frees its own space; the caller deletes older files (checkpoints/checkpoint_folder.h). An error
@@ -27,7 +27,7 @@ namespace cairn::storage {
 
 /// Deletes the folder "state" or "versions" if it exists. Its database must be closed. The folder
 /// is renamed first, so that no start finds it half deleted.
-[[nodiscard]] Status DeleteDerived(const std::string& directory, const std::string& name);
+[[nodiscard]] Status DeleteDerivedFolder(const std::string& directory, const std::string& name);
 
 /// Replaces the closed state in `directory` with the state in `base`. Loads it into state.new and
 /// renames that folder, so a crash leaves the old state, no state, or the complete new one.
@@ -37,6 +37,6 @@ namespace cairn::storage {
                                const std::function<void(std::uint64_t, std::uint64_t)>& progress);
 
 /// Deletes unfinished checkpoints and derived folders, and the checkpoint files below `base`.
-[[nodiscard]] Status TidyAroundBase(const std::string& directory, Slot base);
+[[nodiscard]] Status DeleteCrashLeftovers(const std::string& directory, Slot base);
 
 }  // namespace cairn::storage

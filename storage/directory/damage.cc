@@ -16,22 +16,22 @@
 namespace cairn::storage {
 namespace {
 
-constexpr std::string_view kWrongCheckpoint = "wrong-checkpoint-";
+constexpr std::string_view kWrongCheckpointPrefix = "wrong-checkpoint-";
 constexpr char kWrongStateFolder[] = "state.wrong";
-constexpr std::size_t kLongestWrongStateMark = 64;
+constexpr std::size_t kMaxWrongStateMarkerBytes = 64;
 
-std::string WrongStateMarkOf(const std::string& directory) {
+std::string WrongStateMarkerPath(const std::string& directory) {
   return AbsolutePath(directory) + "/wrong-state";
 }
 
 /// Returns 0 if the text does not begin with a number.
-Slot LeadingSlot(std::string_view text) {
+Slot ParseLeadingSlot(std::string_view text) {
   Slot slot = 0;
   std::from_chars(text.data(), text.data() + text.size(), slot);
   return slot;
 }
 
-Status QuarantineIfThere(const std::string& directory, const std::string& name) {
+Status QuarantineIfExists(const std::string& directory, const std::string& name) {
   const Result<bool> exists = Exists(directory + "/" + name);
   return exists.ok() && exists.value() ? MoveToQuarantine(directory, name).status()
                                        : exists.status();
@@ -48,16 +48,16 @@ Status DeleteHistoryTree(const std::string& directory) {
   return status;
 }
 
-Status SetAsideWrongState(const std::string& directory, Slot slot) {
+Status QuarantineWrongState(const std::string& directory, Slot slot) {
   const std::string path = AbsolutePath(directory) + "/";
   CAIRN_RETURN_IF_ERROR(MoveDurably(path + "state", path + kWrongStateFolder));
   if (slot == 0) {
     return ResumeQuarantine(directory).status();
   }
-  CAIRN_RETURN_IF_ERROR(ReplaceFile(WrongStateMarkOf(directory), std::to_string(slot) + "\n"));
+  CAIRN_RETURN_IF_ERROR(ReplaceFile(WrongStateMarkerPath(directory), std::to_string(slot) + "\n"));
   CAIRN_RETURN_IF_ERROR(ResumeQuarantine(directory).status());
   return MoveToQuarantine(directory, "checkpoints/" + std::to_string(slot),
-                          std::string(kWrongCheckpoint) + std::to_string(slot))
+                          std::string(kWrongCheckpointPrefix) + std::to_string(slot))
       .status();
 }
 
@@ -89,31 +89,31 @@ DamageReport HandleDamage(const std::string& directory, DamagedPart part, const 
     case DamagedPart::kWrongState:
       break;
   }
-  return report(SetAsideWrongState(directory, slot));
+  return report(QuarantineWrongState(directory, slot));
 }
 
 Result<bool> ResumeQuarantine(const std::string& directory) {
   Result<bool> is_pending = Exists(directory + "/" + kWrongStateFolder);
   if (is_pending.ok() && is_pending.value()) {
-    CAIRN_RETURN_IF_ERROR(QuarantineIfThere(directory, "versions"));
+    CAIRN_RETURN_IF_ERROR(QuarantineIfExists(directory, "versions"));
     CAIRN_RETURN_IF_ERROR(DeleteHistoryTree(directory));
     CAIRN_RETURN_IF_ERROR(MoveToQuarantine(directory, kWrongStateFolder, "state").status());
   }
   return is_pending;
 }
 
-Result<Slot> FinishWrongState(const std::string& directory, Slot base) {
-  const Result<std::string> mark =
-      ReadSmallFile(WrongStateMarkOf(directory), kLongestWrongStateMark);
-  if (!mark.ok()) {
-    return mark.status().code() == Code::kNotFound ? Result<Slot>(Slot{0}) : mark.status();
+Result<Slot> FinishWrongStateRepair(const std::string& directory, Slot base) {
+  const Result<std::string> marker =
+      ReadSmallFile(WrongStateMarkerPath(directory), kMaxWrongStateMarkerBytes);
+  if (!marker.ok()) {
+    return marker.status().code() == Code::kNotFound ? Result<Slot>(Slot{0}) : marker.status();
   }
-  if (const Slot slot = LeadingSlot(mark.value()); slot > base) {
+  if (const Slot slot = ParseLeadingSlot(marker.value()); slot > base) {
     return slot;
   }
-  CAIRN_RETURN_IF_ERROR(DeleteDerived(directory, "versions"));
-  CAIRN_RETURN_IF_ERROR(DeleteDerived(directory, "state"));
-  CAIRN_RETURN_IF_ERROR(DeleteDurably(WrongStateMarkOf(directory)));
+  CAIRN_RETURN_IF_ERROR(DeleteDerivedFolder(directory, "versions"));
+  CAIRN_RETURN_IF_ERROR(DeleteDerivedFolder(directory, "state"));
+  CAIRN_RETURN_IF_ERROR(DeleteDurably(WrongStateMarkerPath(directory)));
   return Slot{0};
 }
 
@@ -121,8 +121,9 @@ Slot LastWrongCheckpoint(const std::string& directory) {
   const Result<std::vector<std::string>> names = ListNames(directory + "/quarantine");
   Slot last = 0;
   for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
-    if (name.starts_with(kWrongCheckpoint)) {
-      last = std::max(last, LeadingSlot(std::string_view(name).substr(kWrongCheckpoint.size())));
+    if (name.starts_with(kWrongCheckpointPrefix)) {
+      last = std::max(
+          last, ParseLeadingSlot(std::string_view(name).substr(kWrongCheckpointPrefix.size())));
     }
   }
   return last;

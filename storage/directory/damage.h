@@ -42,7 +42,7 @@ struct DamageReport {
 [[nodiscard]] Result<bool> ResumeQuarantine(const std::string& directory);
 /// Runs step 5 if it is due at `base`. Returns the slot that the base must still reach, or 0 if no
 /// repair is pending. Requires: the state is closed.
-[[nodiscard]] Result<Slot> FinishWrongState(const std::string& directory, Slot base);
+[[nodiscard]] Result<Slot> FinishWrongStateRepair(const std::string& directory, Slot base);
 /// Returns the highest slot of a checkpoint that step 3 has quarantined, or 0 if there is none.
 [[nodiscard]] Slot LastWrongCheckpoint(const std::string& directory);
 

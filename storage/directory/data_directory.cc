@@ -9,7 +9,7 @@
 #include <cstdio>
 
 #include "base/common/roster.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "storage/files/quarantine.h"
 #include "storage/ledger/guard.h"
 #include "storage/ledger/ledger.h"
@@ -112,7 +112,7 @@ Result<std::optional<Identity>> OwnerOfLedger(const std::string& path, const Ide
   if (!fragments.ok()) {
     return fragments.status();
   }
-  if (Status known = fragments->CheckKnown(); !known.ok()) {
+  if (Status known = fragments->CheckVersionSupported(); !known.ok()) {
     return known;
   }
   if (fragments->heads().empty()) {
@@ -168,7 +168,7 @@ Status RestoreIdentity(const std::string& path, const std::string& problem, Iden
     return damaged.status();
   }
   if (damaged.ok()) {
-    const Result<std::string> kept = KeepInQuarantine(path, "identity", damaged.value());
+    const Result<std::string> kept = WriteToQuarantine(path, "identity", damaged.value());
     if (!kept.ok()) {
       return kept.status();
     }
@@ -331,7 +331,7 @@ Result<DataDirectory> DataDirectory::OpenExisting(const std::string& path) {
     return found.status().code() != Code::kNotFound
                ? found.status()
                : Status::Usage("there is no data directory of a node at " +
-                               system::ShownPath(path, absolute) +
+                               system::RedactPath(path, absolute) +
                                " (no identity file). Name one that a server has made.");
   }
   Result<FileDescriptor> lock = TakeLock(absolute, true);

@@ -14,26 +14,26 @@ namespace {
 constexpr std::size_t kMaxIdentityBytes = std::size_t{64} << 10;
 
 /// A damaged guard proves nothing. A system error (kOther) is returned.
-Result<bool> GuardShows(const std::string& path) {
+Result<bool> GuardProvesMembership(const std::string& path) {
   const Result<std::optional<GuardRecord>> guard = Guard::Read(path);
   if (!guard.ok()) {
     return guard.status().code() == Code::kOther ? Result<bool>(guard.status()) : false;
   }
-  return guard.value() && ShowsMembership(guard.value()->head);
+  return guard.value() && ProvesMembership(guard.value()->head);
 }
 
-Result<bool> IdentityShows(const std::string& path) {
+Result<bool> IdentityProvesMembership(const std::string& path) {
   const Result<std::string> text = ReadSmallFile(path, kMaxIdentityBytes);
   CAIRN_RETURN_IF_ERROR(text.status());
   const Result<Identity> identity = ParseIdentity(text.value(), path);
   return identity.ok() && identity->formed.has_value();
 }
 
-Result<bool> LedgerShows(const std::string& path) {
+Result<bool> LedgerProvesMembership(const std::string& path) {
   const Result<LedgerFragments> fragments = LedgerFragments::Open(path, nullptr);
   CAIRN_RETURN_IF_ERROR(fragments.status());
   for (const HeadRecord& head : fragments->heads()) {
-    if (ShowsMembership(head.head)) {
+    if (ProvesMembership(head.head)) {
       return true;
     }
   }
@@ -41,39 +41,39 @@ Result<bool> LedgerShows(const std::string& path) {
 }
 
 /// Any table file proves membership, because only decided blocks are applied.
-Result<bool> StateShows(const std::string& path) {
+Result<bool> StateProvesMembership(const std::string& path) {
   const Result<std::vector<std::string>> tables = ListFiles(path, ".sst");
   return tables.ok() ? Result<bool>(!tables->empty()) : tables.status();
 }
 
-Result<bool> Shows(const std::string& path, const std::string& name) {
-  return name.starts_with("guard")      ? GuardShows(path)
-         : name.starts_with("identity") ? IdentityShows(path)
-         : name.starts_with("ledger")   ? LedgerShows(path)
-         : name.starts_with("state")    ? StateShows(path)
+Result<bool> FileProvesMembership(const std::string& path, const std::string& name) {
+  return name.starts_with("guard")      ? GuardProvesMembership(path)
+         : name.starts_with("identity") ? IdentityProvesMembership(path)
+         : name.starts_with("ledger")   ? LedgerProvesMembership(path)
+         : name.starts_with("state")    ? StateProvesMembership(path)
                                         : Result<bool>(false);
 }
 
 }  // namespace
 
-bool ShowsMembership(const replica::LedgerHead& head) { return head.decided > 0 || head.tip > 1; }
+bool ProvesMembership(const replica::LedgerHead& head) { return head.decided > 0 || head.tip > 1; }
 
 Result<std::string> FindProofOfMembership(const std::string& directory) {
   std::vector<std::string> names = {"guard", "state"};
-  const Result<std::vector<std::string>> kept = ListNames(directory + "/quarantine");
-  if (!kept.ok() && kept.status().code() != Code::kNotFound) {
-    return kept.status();
+  const Result<std::vector<std::string>> quarantined = ListNames(directory + "/quarantine");
+  if (!quarantined.ok() && quarantined.status().code() != Code::kNotFound) {
+    return quarantined.status();
   }
-  if (kept.ok()) {
-    for (const std::string& name : kept.value()) {
+  if (quarantined.ok()) {
+    for (const std::string& name : quarantined.value()) {
       names.push_back("quarantine/" + name);
     }
   }
   for (const std::string& name : names) {
     const std::string path = directory + "/" + name;
-    const Result<bool> shows = Shows(path, name.substr(name.find('/') + 1));
-    CAIRN_RETURN_IF_ERROR(shows.status());
-    if (shows.value()) {
+    const Result<bool> proves = FileProvesMembership(path, name.substr(name.find('/') + 1));
+    CAIRN_RETURN_IF_ERROR(proves.status());
+    if (proves.value()) {
       return path;
     }
   }

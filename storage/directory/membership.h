@@ -13,7 +13,7 @@ namespace cairn::storage {
 
 /// Returns true if only a formed cluster's ledger can have this head: block 1 is decided, or a
 /// later block exists, which a leader proposes only after block 1 is decided.
-[[nodiscard]] bool ShowsMembership(const replica::LedgerHead& head);
+[[nodiscard]] bool ProvesMembership(const replica::LedgerHead& head);
 
 /// Returns the absolute path of the guard, state/ or an entry of quarantine/ that proves the node's
 /// membership, or an empty string if nothing does. Returns kOther if a file can't be read.

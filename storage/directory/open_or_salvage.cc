@@ -16,62 +16,68 @@
 namespace cairn::storage {
 namespace {
 
-std::string Sentence(const std::string& text) { return text.ends_with('.') ? text : text + "."; }
+std::string WithFinalPeriod(const std::string& text) {
+  return text.ends_with('.') ? text : text + ".";
+}
 
-std::string Range(Slot first, Slot last) {
+std::string FormatHoleSlots(Slot first, Slot last) {
   return first == last ? "slot " + std::to_string(first)
                        : "slots " + std::to_string(first) + " to " + std::to_string(last);
 }
 
 /// Moves torn writes to quarantine/, where they are a file's only damage. Returns false if none.
-Result<bool> CutTornWrites(const std::string& directory, const Say& say) {
+Result<bool> CutTornWrites(const std::string& directory, const Say& log) {
   const Result<std::vector<TornTail>> tails = FindTornTails(directory + "/ledger");
   CAIRN_RETURN_IF_ERROR(tails.status());
   for (const TornTail& tail : tails.value()) {
     const std::string path = directory + "/ledger/" + tail.name;
-    const Result<std::string> kept = KeepInQuarantine(directory, tail.name + "-end", tail.end);
-    CAIRN_RETURN_IF_ERROR(kept.status());
-    CAIRN_RETURN_IF_ERROR(CutFile(path, tail.sound));
-    say(DescribeTornTail(path, tail) + "; they were moved to " + kept.value() + ".");
+    const Result<std::string> saved_path =
+        WriteToQuarantine(directory, tail.name + "-end", tail.torn_data);
+    CAIRN_RETURN_IF_ERROR(saved_path.status());
+    CAIRN_RETURN_IF_ERROR(CutFile(path, tail.intact_bytes));
+    log(DescribeTornTail(path, tail) + "; they were moved to " + saved_path.value() + ".");
   }
   return !tails->empty();
 }
 
-std::string KindOfBlocks(const replica::Hole& hole, const Salvaged& salvaged) {
+std::string DecidedPrefix(const replica::Hole& hole, const SalvageResult& salvaged) {
   return hole.last <= salvaged.decided ? "decided " : "";
 }
 
-std::string CountedBlocks(const Salvaged& salvaged) {
-  return std::to_string(salvaged.missing) + " " + KindOfBlocks(salvaged.holes.back(), salvaged) +
-         (salvaged.missing == 1 ? "block is" : "blocks are");
+std::string DescribeMissingBlocks(const SalvageResult& salvaged) {
+  return std::to_string(salvaged.missing_blocks) + " " +
+         DecidedPrefix(salvaged.holes.back(), salvaged) +
+         (salvaged.missing_blocks == 1 ? "block is" : "blocks are");
 }
 
-void SayWhatWasSalvaged(const std::string& ledger, const Salvaged& salvaged, const Say& say) {
-  for (const std::string& file : salvaged.damaged) {
-    say("not all of it can be read: " + Sentence(file));
+void LogSalvageResult(const std::string& ledger, const SalvageResult& salvaged, const Say& log) {
+  for (const std::string& file : salvaged.damaged_files) {
+    log("not all of it can be read: " + WithFinalPeriod(file));
   }
   for (const replica::Hole& hole : salvaged.holes) {
     // The salvage counts the unreadable blocks of all holes together.
-    const std::uint64_t count = salvaged.holes.size() == 1 ? salvaged.missing : 0;
-    say((count == 0 ? "some" : std::to_string(count)) + " " + KindOfBlocks(hole, salvaged) +
-        (count == 1 ? "block in " : "blocks in ") + Range(hole.first, hole.last) + " of " + ledger +
+    const std::uint64_t count = salvaged.holes.size() == 1 ? salvaged.missing_blocks : 0;
+    log((count == 0 ? "some" : std::to_string(count)) + " " + DecidedPrefix(hole, salvaged) +
+        (count == 1 ? "block in " : "blocks in ") + FormatHoleSlots(hole.first, hole.last) +
+        " of " + ledger +
         (count == 1 ? " is damaged; the node fetches it" : " are damaged; the node fetches them") +
         " from its peers.");
   }
-  say("the ledger was rebuilt from all that could be read and verified (" +
-      (salvaged.missing == 0 ? "nothing is lost" : CountedBlocks(salvaged) + " lost") +
-      "); the damaged one was moved to " + salvaged.quarantined +
+  log("the ledger was rebuilt from all that could be read and verified (" +
+      (salvaged.missing_blocks == 0 ? "nothing is lost"
+                                    : DescribeMissingBlocks(salvaged) + " lost") +
+      "); the damaged one was moved to " + salvaged.quarantine_path +
       ". This node still knows all that it has promised and accepted, and continues.");
 }
 
-class Opening {
+class LedgerOpener {
  public:
-  Opening(DataDirectory* directory, BlockPtr genesis, const Ledger::Options& options,
-          const Say& say, AtStep at_step)
+  LedgerOpener(DataDirectory* directory, BlockPtr genesis, const Ledger::Options& options,
+               const Say& log, StepCallback at_step)
       : directory_(directory),
         genesis_(std::move(genesis)),
         options_(options),
-        say_(say),
+        log_(log),
         at_step_(std::move(at_step)) {
     options_.node = directory->identity().node;
     options_.incarnation = directory->identity().incarnation;
@@ -79,15 +85,15 @@ class Opening {
 
   Result<OpenedLedger> Run() {
     CAIRN_RETURN_IF_ERROR(FinishSalvage(directory_->path()));
-    const Result<std::string> mark =
-        ReadSmallFile(directory_->Sub(kSalvageMark), kMaxSalvageReasonBytes);
-    if (!mark.ok() && mark.status().code() != Code::kNotFound) {
-      return mark.status();
+    const Result<std::string> marker =
+        ReadSmallFile(directory_->Sub(kSalvageMarkFile), kMaxSalvageReasonBytes);
+    if (!marker.ok() && marker.status().code() != Code::kNotFound) {
+      return marker.status();
     }
-    if (mark.ok()) {
-      say_("an earlier run of this node found damage and requested a salvage: " +
-           Sentence(mark.value()));
-      return SalvageOrForget();
+    if (marker.ok()) {
+      log_("an earlier run of this node found damage and requested a salvage: " +
+           WithFinalPeriod(marker.value()));
+      return SalvageOrDiscard();
     }
     Result<OpenedLedger> opened = Open();
     if (opened.ok() || opened.status().code() != Code::kIntegrity) {
@@ -95,17 +101,17 @@ class Opening {
     }
     // Truncate the log only if the ledger is valid without its tail. Otherwise the tail may be a
     // completed write that was corrupted later.
-    Ledger::Options look = options_;
-    look.read_only = true;
-    Status without = Ledger::Open(directory_->path(), genesis_, look).status();
-    if (without.code() == Code::kOther) {
-      return without;
+    Ledger::Options probe_options = options_;
+    probe_options.read_only = true;
+    Status without_tail = Ledger::Open(directory_->path(), genesis_, probe_options).status();
+    if (without_tail.code() == Code::kOther) {
+      return without_tail;
     }
-    if (without.code() == Code::kIntegrity) {
-      say_(Sentence(without.message()));
-      return SalvageOrForget();
+    if (without_tail.code() == Code::kIntegrity) {
+      log_(WithFinalPeriod(without_tail.message()));
+      return SalvageOrDiscard();
     }
-    const Result<bool> cut = CutTornWrites(directory_->path(), say_);
+    const Result<bool> cut = CutTornWrites(directory_->path(), log_);
     CAIRN_RETURN_IF_ERROR(cut.status());
     if (cut.value()) {
       opened = Open();
@@ -113,8 +119,8 @@ class Opening {
         return opened;
       }
     }
-    say_(Sentence(opened.status().message()));
-    return SalvageOrForget();
+    log_(WithFinalPeriod(opened.status().message()));
+    return SalvageOrDiscard();
   }
 
  private:
@@ -126,19 +132,19 @@ class Opening {
     return result;
   }
 
-  Result<OpenedLedger> SalvageOrForget() {
-    say_("what can be read of the ledger " + directory_->Sub("ledger") +
+  Result<OpenedLedger> SalvageOrDiscard() {
+    log_("what can be read of the ledger " + directory_->Sub("ledger") +
          " is collected and verified from its newest block down; that takes a while if the chain "
          "is long.");
-    Result<Salvaged> salvaged = Salvage(directory_->path(), genesis_, options_, at_step_);
+    Result<SalvageResult> salvaged = Salvage(directory_->path(), genesis_, options_, at_step_);
     CAIRN_RETURN_IF_ERROR(salvaged.status());
-    if (!salvaged->forgotten.empty()) {
-      return ForgetAndOpen(salvaged->forgotten);
+    if (!salvaged->lost_head_reason.empty()) {
+      return DiscardAndOpen(salvaged->lost_head_reason);
     }
-    SayWhatWasSalvaged(directory_->Sub("ledger"), salvaged.value(), say_);
+    LogSalvageResult(directory_->Sub("ledger"), salvaged.value(), log_);
     Result<OpenedLedger> opened = Open();
     if (!opened.ok()) {
-      return opened.status().code() == Code::kIntegrity ? ForgetAndOpen(opened.status().message())
+      return opened.status().code() == Code::kIntegrity ? DiscardAndOpen(opened.status().message())
                                                         : std::move(opened);
     }
     OpenedLedger result = std::move(opened).value();
@@ -146,21 +152,21 @@ class Opening {
     return result;
   }
 
-  Result<OpenedLedger> ForgetAndOpen(const std::string& reason) {
-    CAIRN_RETURN_IF_ERROR(Forget(directory_, reason, say_, at_step_));
+  Result<OpenedLedger> DiscardAndOpen(const std::string& reason) {
+    CAIRN_RETURN_IF_ERROR(DiscardLedger(directory_, reason, log_, at_step_));
     options_.incarnation = directory_->identity().incarnation;
     Result<OpenedLedger> opened = Open();
     CAIRN_RETURN_IF_ERROR(opened.status());
     OpenedLedger result = std::move(opened).value();
-    result.forgot = true;
+    result.discarded = true;
     return result;
   }
 
   DataDirectory* directory_;
   BlockPtr genesis_;
   Ledger::Options options_;
-  const Say& say_;
-  AtStep at_step_;
+  const Say& log_;
+  StepCallback at_step_;
 };
 
 Result<bool> HasCheckpoint(const std::string& directory) {
@@ -168,65 +174,65 @@ Result<bool> HasCheckpoint(const std::string& directory) {
   return slots.ok() ? Result<bool>(!slots->empty()) : slots.status();
 }
 
-AtStep OrNothing(const AtStep& at_step) {
+StepCallback OrNoOp(const StepCallback& at_step) {
   return at_step ? at_step : [](const std::string& /*step*/) {};
 }
 
 }  // namespace
 
 Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& genesis,
-                                   const Ledger::Options& options, const Say& say,
-                                   const AtStep& at_step) {
-  return Opening(directory, genesis, options, say, OrNothing(at_step)).Run();
+                                   const Ledger::Options& options, const Say& log,
+                                   const StepCallback& at_step) {
+  return LedgerOpener(directory, genesis, options, log, OrNoOp(at_step)).Run();
 }
 
-Status BeginAnew(DataDirectory* directory, Ledger* ledger, const std::string& reason,
-                 const Say& say) {
-  const Result<std::string> kept =
-      KeepInQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
-  CAIRN_RETURN_IF_ERROR(kept.status());
+Status RenewIncarnation(DataDirectory* directory, Ledger* ledger, const std::string& reason,
+                        const Say& log) {
+  const Result<std::string> saved_path =
+      WriteToQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
+  CAIRN_RETURN_IF_ERROR(saved_path.status());
   CAIRN_RETURN_IF_ERROR(directory->Renew());
   ledger->BeginAnew(directory->identity().incarnation);
-  say(Sentence(reason) +
+  log(WithFinalPeriod(reason) +
       " So it does not vote under its old identity. It has the new incarnation " +
       FormatIncarnation(directory->identity().incarnation) +
       ", learns what it lacks from the other nodes, and votes again once a block readmits it. Its "
       "blocks stay where they are, in " +
-      directory->Sub("ledger") + "; its old identity is kept as " + kept.value() + ".");
+      directory->Sub("ledger") + "; its old identity is kept as " + saved_path.value() + ".");
   return Status::Ok();
 }
 
-Status Forget(DataDirectory* directory, const std::string& reason, const Say& say,
-              const AtStep& at_step, bool makes_ledger) {
-  const AtStep step = OrNothing(at_step);
-  const Result<std::string> kept =
-      KeepInQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
-  CAIRN_RETURN_IF_ERROR(kept.status());
+Status DiscardLedger(DataDirectory* directory, const std::string& reason, const Say& log,
+                     const StepCallback& at_step, bool creates_ledger) {
+  const StepCallback step = OrNoOp(at_step);
+  const Result<std::string> saved_path =
+      WriteToQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
+  CAIRN_RETURN_IF_ERROR(saved_path.status());
   step("renew the identity");
   CAIRN_RETURN_IF_ERROR(directory->Renew());
   std::string moved;
-  std::string put_back = "mv " + kept.value() + " " + directory->Sub("identity");
+  std::string undo_command = "mv " + saved_path.value() + " " + directory->Sub("identity");
   for (const std::string name : {"ledger", "checkpoints", "guard"}) {
-    const bool of_base = name == "checkpoints";
+    const bool is_checkpoints = name == "checkpoints";
     const Result<bool> exists =
-        of_base ? HasCheckpoint(directory->path()) : Exists(directory->Sub(name));
+        is_checkpoints ? HasCheckpoint(directory->path()) : Exists(directory->Sub(name));
     CAIRN_RETURN_IF_ERROR(exists.status());
     if (exists.value()) {
       step("move away the " + name);
       const Result<std::string> to = MoveToQuarantine(directory->path(), name);
       CAIRN_RETURN_IF_ERROR(to.status());
       moved += (moved.empty() ? "" : " and ") + to.value();
-      put_back += of_base ? " && mkdir -p " + directory->Sub(name) : "";
-      put_back += " && mv " + directory->Sub(name) + " " + directory->Sub(name) + ".aside && mv " +
-                  to.value() + " " + directory->Sub(name);
+      undo_command += is_checkpoints ? " && mkdir -p " + directory->Sub(name) : "";
+      undo_command += " && mv " + directory->Sub(name) + " " + directory->Sub(name) +
+                      ".aside && mv " + to.value() + " " + directory->Sub(name);
     }
   }
   step("delete the mark of a forgotten ledger");
-  CAIRN_RETURN_IF_ERROR(DeleteDurably(directory->Sub(kSalvageMark)));
-  say(Sentence(reason) +
+  CAIRN_RETURN_IF_ERROR(DeleteDurably(directory->Sub(kSalvageMarkFile)));
+  log(WithFinalPeriod(reason) +
       " So this node's promises and accepted blocks are unknown, and it does not vote under its "
       "old identity. It " +
-      (makes_ledger
+      (creates_ledger
            ? "has the new incarnation " + FormatIncarnation(directory->identity().incarnation)
            : "takes a new incarnation") +
       ", learns the chain from the other nodes, and votes again once a block readmits it" +
@@ -235,7 +241,7 @@ Status Forget(DataDirectory* directory, const std::string& reason, const Say& sa
            : "; what it had was moved to " + moved +
                  ", where `cairn recover` still finds it. If you know that it was intact, and no "
                  "block has readmitted this node yet, stop the node and put it back with `" +
-                 put_back + "`."));
+                 undo_command + "`."));
   return Status::Ok();
 }
 

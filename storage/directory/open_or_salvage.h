@@ -26,8 +26,8 @@ namespace cairn::storage {
 
 struct OpenedLedger {
   std::unique_ptr<Ledger> ledger;
-  bool forgot = false;    ///< The ledger is new, and the directory has a new incarnation.
-  bool salvaged = false;  ///< The ledger was rebuilt from what could be read.
+  bool discarded = false;  ///< The ledger is new, and the directory has a new incarnation.
+  bool salvaged = false;   ///< The ledger was rebuilt from what could be read.
 };
 
 /// Opens the ledger and recovers what it can. Reports each finding to `log`: the file and slots,
@@ -35,8 +35,8 @@ struct OpenedLedger {
 /// Salvage, which leave the node's data unchanged. Overrides the node and incarnation in `options`
 /// with those of the directory.
 Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& genesis,
-                                   const Ledger::Options& options, const Say& say,
-                                   const AtStep& at_step = {});
+                                   const Ledger::Options& options, const Say& log,
+                                   const StepCallback& at_step = {});
 
 /// Durably gives a new incarnation (R7) to a node whose promises are unknown, and quarantines its
 /// ledger. The ledger may be open if the process then exits without another write. The next start
@@ -48,14 +48,14 @@ Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& gen
 ///
 /// A start that finds no ledger draws yet another incarnation, so the log message names the new one
 /// only if the caller creates the ledger itself (`creates_ledger`).
-Status Forget(DataDirectory* directory, const std::string& reason, const Say& say,
-              const AtStep& at_step = {}, bool makes_ledger = true);
+Status DiscardLedger(DataDirectory* directory, const std::string& reason, const Say& log,
+                     const StepCallback& at_step = {}, bool creates_ledger = true);
 
 /// Durably gives a new incarnation (R7) to a node whose ledger is intact but stale, because it was
 /// replaced with an old copy. The blocks stay readable, and the old promises no longer count. The
 /// process must then exit without another write. After a crash during this call, the next start
 /// runs DiscardLedger.
-Status BeginAnew(DataDirectory* directory, Ledger* ledger, const std::string& reason,
-                 const Say& say);
+Status RenewIncarnation(DataDirectory* directory, Ledger* ledger, const std::string& reason,
+                        const Say& log);
 
 }  // namespace cairn::storage

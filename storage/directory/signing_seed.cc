@@ -19,7 +19,7 @@ constexpr std::uint8_t kKeyFileVersion = 1;
 constexpr std::size_t kMaxKeyFileBytes = 4096;
 constexpr std::array<const char*, 2> kKeyFiles = {"key", "key.copy"};
 
-std::string Encode(const chain::SignerSeed& seed, Incarnation incarnation) {
+std::string EncodeSigningKeyFile(const chain::SignerSeed& seed, Incarnation incarnation) {
   Writer w;
   w.U8(kKeyFileVersion).U64(incarnation).Raw(ViewOf(seed));
   w.Raw(Checksum(w.bytes()));
@@ -33,8 +33,8 @@ struct KeyFile {
 
 Result<KeyFile> ReadKeyFile(const DataDirectory& directory, const char* name) {
   const std::string path = directory.Sub(name);
-  std::error_code unknown;
-  if (std::filesystem::file_size(path, unknown) > kMaxKeyFileBytes && !unknown) {
+  std::error_code error;
+  if (std::filesystem::file_size(path, error) > kMaxKeyFileBytes && !error) {
     return KeyFile{.damaged = true};
   }
   const Result<std::string> bytes = ReadSmallFile(path, kMaxKeyFileBytes);
@@ -45,28 +45,28 @@ Result<KeyFile> ReadKeyFile(const DataDirectory& directory, const char* name) {
   r.U8();
   const Incarnation incarnation = r.U64();
   const chain::SignerSeed seed = r.Digest().bytes;
-  if (bytes.value() != Encode(seed, incarnation)) {
+  if (bytes.value() != EncodeSigningKeyFile(seed, incarnation)) {
     return KeyFile{.damaged = true};
   }
   return incarnation == directory.identity().incarnation ? KeyFile{.seed = seed} : KeyFile{};
 }
 
-Result<chain::SignerSeed> DrawSeed() {
+Result<chain::SignerSeed> GenerateSigningSeed() {
   chain::SignerSeed seed{};
-  for (std::size_t at = 0; at < seed.size(); at += sizeof(std::uint64_t)) {
+  for (std::size_t offset = 0; offset < seed.size(); offset += sizeof(std::uint64_t)) {
     const Result<std::uint64_t> random = DrawIncarnation();
     CAIRN_RETURN_IF_ERROR(random.status());
     Writer w;
     w.U64(random.value());
-    std::ranges::copy(w.bytes(), seed.begin() + static_cast<std::ptrdiff_t>(at));
+    std::ranges::copy(w.bytes(), seed.begin() + static_cast<std::ptrdiff_t>(offset));
   }
   return seed;
 }
 
 }  // namespace
 
-Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
-                                        const std::function<void(const std::string&)>& say) {
+Result<chain::SignerSeed> LoadOrCreateSigningSeed(
+    const DataDirectory& directory, const std::function<void(const std::string&)>& log) {
   std::array<KeyFile, kKeyFiles.size()> files;
   std::optional<chain::SignerSeed> found;
   for (std::size_t i = 0; i < files.size(); ++i) {
@@ -75,21 +75,22 @@ Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
     files[i] = file.value();
     found = found ? found : files[i].seed;
   }
-  Result<chain::SignerSeed> seed = found ? Result<chain::SignerSeed>(*found) : DrawSeed();
+  Result<chain::SignerSeed> seed =
+      found ? Result<chain::SignerSeed>(*found) : GenerateSigningSeed();
   for (std::size_t i = 0; i < files.size() && seed.ok(); ++i) {
     const std::string path = directory.Sub(kKeyFiles[i]);
     if (files[i].damaged) {
       const Result<std::string> moved = MoveToQuarantine(directory.path(), kKeyFiles[i]);
       CAIRN_RETURN_IF_ERROR(moved.status());
-      if (say) {
-        say("the signing key in " + path + " is damaged. It was moved to " + moved.value() +
+      if (log) {
+        log("the signing key in " + path + " is damaged. It was moved to " + moved.value() +
             (found ? " and is restored from its copy"
                    : ", and the node has a new key, for which the other nodes must vouch"));
       }
     }
     if (files[i].seed != seed.value()) {
       const Status written =
-          ReplaceFile(path, Encode(seed.value(), directory.identity().incarnation));
+          ReplaceFile(path, EncodeSigningKeyFile(seed.value(), directory.identity().incarnation));
       CAIRN_RETURN_IF_ERROR(written);
     }
   }

@@ -19,8 +19,8 @@ namespace cairn::storage {
 
 /// Returns the seed of the current incarnation, and durably creates it if there is none. Moves a
 /// damaged file to quarantine/ and reports that to `log`. Returns kOther after an I/O error.
-Result<chain::SignerSeed> SigningSeedOf(const DataDirectory& directory,
-                                        const std::function<void(const std::string&)>& say = {});
+Result<chain::SignerSeed> LoadOrCreateSigningSeed(
+    const DataDirectory& directory, const std::function<void(const std::string&)>& log = {});
 
 /// Durably deletes both files. A later start generates a new key, which is in no list of signers.
 [[nodiscard]] Status DeleteSigningSeed(const DataDirectory& directory);

@@ -51,7 +51,7 @@ bool HasBackgroundError(const rocksdb::DBOptions& options) {
   });
 }
 
-void SetBackgroundErrorLog(void (*log)(const std::string& message)) { ErrorReporter::log = log; }
+void SetBackgroundErrorLogger(void (*log)(const std::string& message)) { ErrorReporter::log = log; }
 
 std::uint64_t BackgroundErrorCount() { return ErrorReporter::count; }
 

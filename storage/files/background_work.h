@@ -20,7 +20,7 @@ void SetUpBackgroundWork(rocksdb::DBOptions* options);
 /// own error count also includes postponed compactions.
 [[nodiscard]] bool HasBackgroundError(const rocksdb::DBOptions& options);
 /// Sets the function that logs background errors, or null for none. It runs on the failing thread.
-void SetBackgroundErrorLog(void (*log)(const std::string& message));
+void SetBackgroundErrorLogger(void (*log)(const std::string& message));
 [[nodiscard]] std::uint64_t BackgroundErrorCount();
 
 }  // namespace cairn::storage

@@ -71,10 +71,12 @@ class LimitingEnv final : public rocksdb::EnvWrapper {
 }  // namespace
 
 std::uint64_t SpaceForCompactions(std::uint64_t free_bytes) {
-  const auto above = [=](std::uint64_t mark) { return free_bytes - std::min(free_bytes, mark); };
+  const auto free_above = [=](std::uint64_t threshold) {
+    return free_bytes - std::min(free_bytes, threshold);
+  };
   // Half of the space above the reserve is left for concurrent writes. A small compaction may run
   // even below the floor, where only dropping garbage can help the node.
-  return std::max(above(kDiskFloorBytes) - above(kDiskReserveBytes) / 2, free_bytes / 16);
+  return std::max(free_above(kDiskFloorBytes) - free_above(kDiskReserveBytes) / 2, free_bytes / 16);
 }
 
 std::unique_ptr<rocksdb::Env> LimitCompactions(std::unique_ptr<rocksdb::Env> env,

@@ -15,8 +15,9 @@ namespace cairn::storage {
 namespace {
 
 Status StatusOfFileError(const system::FileError& error) {
-  return error.number == 0 ? Status::Ok()
-                           : SystemError(error.action, error.path, error.number, error.advice);
+  return error.error_number == 0
+             ? Status::Ok()
+             : SystemError(error.action, error.path, error.error_number, error.advice);
 }
 
 }  // namespace

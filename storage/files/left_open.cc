@@ -8,9 +8,9 @@ namespace cairn::storage {
 
 void LeaveOpen(std::unique_ptr<rocksdb::DB> db, std::unique_ptr<rocksdb::Env> env) {
   static std::mutex mutex;
-  static auto* const left = new std::deque<std::pair<rocksdb::DB*, rocksdb::Env*>>;
+  static auto* const leaked = new std::deque<std::pair<rocksdb::DB*, rocksdb::Env*>>;
   const std::lock_guard lock(mutex);
-  left->emplace_back(db.release(), env.release());
+  leaked->emplace_back(db.release(), env.release());
 }
 
 }  // namespace cairn::storage

@@ -23,22 +23,22 @@ namespace {
 
 constexpr std::size_t kMebibyte = std::size_t{1} << 20;
 /// The window of the moving averages. Pacing ends this long after the last commit.
-constexpr Micros kInflowWindow = kSecond / 4;
+constexpr Micros kCommitRateWindow = kSecond / 4;
 /// The ratio of pace to commit rate. A compaction may write several times the committed bytes.
-constexpr double kPaceOverInflow = 8;
-constexpr double kSlowestPace = 64;  // MiB per second
+constexpr double kPaceMultiplier = 8;
+constexpr double kMinPace = 64;  // MiB per second
 /// Below this rate the disk is mostly idle, so the pauses shrink in proportion.
-constexpr double kManyCommits = 200;
+constexpr double kBusyCommitsPerSecond = 200;
 constexpr Micros kDeletionSpeedup = 5;
 
-std::atomic<double> inflow_in_window = 0;
+std::atomic<double> bytes_in_window = 0;
 std::atomic<double> commits_in_window = 0;
-std::atomic<Micros> last_inflow = 0;
+std::atomic<Micros> last_commit_time = 0;
 
 void SleepMicros(Micros time) { std::this_thread::sleep_for(std::chrono::microseconds(time)); }
 
 /// The kernel grants a write lease only if no other descriptor has the file open.
-bool IsOpenOnlyHere(const FileDescriptor& file) {
+bool IsOnlyDescriptor(const FileDescriptor& file) {
   // An open through /proc would break the lease, and the default signal would kill the process.
   return ::fcntl(file.get(), F_SETSIG, SIGURG) == 0 &&
          ::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0 &&
@@ -53,17 +53,17 @@ class PacedFile final : public rocksdb::FSWritableFileOwnerWrapper {
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* context) override {
-    return Paced(data, target()->Append(data, options, context));
+    return Pace(data, target()->Append(data, options, context));
   }
   rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t offset,
                                      const rocksdb::IOOptions& options,
                                      rocksdb::IODebugContext* context) override {
-    return Paced(data, target()->PositionedAppend(data, offset, options, context));
+    return Pace(data, target()->PositionedAppend(data, offset, options, context));
   }
 
  private:
-  rocksdb::IOStatus Paced(const rocksdb::Slice& data, rocksdb::IOStatus status) {
-    pacer_.Wrote(data.size());
+  rocksdb::IOStatus Pace(const rocksdb::Slice& data, rocksdb::IOStatus status) {
+    pacer_.OnWrite(data.size());
     return status;
   }
 
@@ -93,30 +93,31 @@ class PacedFiles final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-void NoteInflow(std::size_t bytes, Micros now) {
-  const Micros age = now - std::min(now, last_inflow.exchange(now));
-  const double decay = std::exp(-static_cast<double>(age) / kInflowWindow);
-  inflow_in_window = inflow_in_window * decay + static_cast<double>(bytes);
+void RecordCommittedBytes(std::size_t bytes, Micros now) {
+  const Micros age = now - std::min(now, last_commit_time.exchange(now));
+  const double decay = std::exp(-static_cast<double>(age) / kCommitRateWindow);
+  bytes_in_window = bytes_in_window * decay + static_cast<double>(bytes);
   commits_in_window = commits_in_window * decay + 1;
 }
 
 Micros TimePerMebibyte(Micros now) {
-  if (const Micros last = last_inflow; last == 0 || now >= last + kInflowWindow) {
+  if (const Micros last = last_commit_time; last == 0 || now >= last + kCommitRateWindow) {
     return 0;
   }
-  const double inflow = inflow_in_window / kMebibyte * kSecond / kInflowWindow;
-  const double share = std::min(1.0, commits_in_window * kSecond / kInflowWindow / kManyCommits);
-  return static_cast<Micros>(share * kSecond / std::max(kSlowestPace, kPaceOverInflow * inflow));
+  const double commit_rate = bytes_in_window / kMebibyte * kSecond / kCommitRateWindow;
+  const double share =
+      std::min(1.0, commits_in_window * kSecond / kCommitRateWindow / kBusyCommitsPerSecond);
+  return static_cast<Micros>(share * kSecond / std::max(kMinPace, kPaceMultiplier * commit_rate));
 }
 
-void Pacer::Wrote(std::size_t bytes) {
+void Pacer::OnWrite(std::size_t bytes) {
   if (bytes_ += bytes; bytes_ < kMebibyte) {
     return;
   }
   const Micros now = system::MonotonicNow();
-  const Micros due = since_ + TimePerMebibyte(now) * std::exchange(bytes_, 0) / kMebibyte;
-  since_ = std::max(now, due);
-  SleepMicros(since_ - now);
+  const Micros due = pause_end_ + TimePerMebibyte(now) * std::exchange(bytes_, 0) / kMebibyte;
+  pause_end_ = std::max(now, due);
+  SleepMicros(pause_end_ - now);
 }
 
 GradualDeletion::GradualDeletion(std::string path) : path_(std::move(path)) {
@@ -130,7 +131,7 @@ GradualDeletion::~GradualDeletion() {
   struct stat info{};
   constexpr auto kStep = static_cast<off_t>(kMebibyte);
   if (!file_.valid() || ::fstat(file_.get(), &info) != 0 || info.st_nlink > 0 ||
-      info.st_size <= kStep || !IsOpenOnlyHere(file_)) {
+      info.st_size <= kStep || !IsOnlyDescriptor(file_)) {
     return;
   }
   // Make the deletion durable first, so that a power loss can't bring back a truncated file.

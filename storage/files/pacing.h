@@ -21,7 +21,7 @@ class Env;
 namespace cairn::storage {
 
 /// Records the commit of a block, which starts or extends the pacing. `now` is monotonic time.
-void NoteInflow(std::size_t bytes, Micros now);
+void RecordCommittedBytes(std::size_t bytes, Micros now);
 /// Returns the minimum time that writing one MiB to a file should take, or 0 if pacing is off.
 [[nodiscard]] Micros TimePerMebibyte(Micros now);
 
@@ -29,11 +29,11 @@ void NoteInflow(std::size_t bytes, Micros now);
 class Pacer {
  public:
   /// Call this after each write. Sleeps once per MiB if the writer is ahead of the pace.
-  void Wrote(std::size_t bytes);
+  void OnWrite(std::size_t bytes);
 
  private:
   std::size_t bytes_ = 0;  // Written since the last pause.
-  Micros since_ = 0;
+  Micros pause_end_ = 0;
 };
 
 /// Frees the space of a deleted file in steps. Construct it before deleting the file; the

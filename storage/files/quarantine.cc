@@ -6,7 +6,7 @@
 namespace cairn::storage {
 namespace {
 
-Result<std::string> FreeNameInQuarantine(const std::string& directory, const std::string& name) {
+Result<std::string> NextQuarantinePath(const std::string& directory, const std::string& name) {
   const std::string quarantine = directory + "/quarantine";
   CAIRN_RETURN_IF_ERROR(MakeDirectories(quarantine));
   for (int number = 1;; ++number) {
@@ -22,20 +22,20 @@ Result<std::string> FreeNameInQuarantine(const std::string& directory, const std
 }  // namespace
 
 Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name,
-                                     const std::string& as) {
+                                     const std::string& new_name) {
   const std::string absolute = AbsolutePath(directory);
-  const Result<std::string> to = FreeNameInQuarantine(absolute, as.empty() ? name : as);
+  const Result<std::string> to = NextQuarantinePath(absolute, new_name.empty() ? name : new_name);
   CAIRN_RETURN_IF_ERROR(to.status());
   const Status moved = MoveDurably(absolute + "/" + name, to.value());
   return moved.ok() ? to : Result<std::string>(moved);
 }
 
-Result<std::string> KeepInQuarantine(const std::string& directory, const std::string& name,
-                                     const std::string& bytes) {
-  const Result<std::string> to = FreeNameInQuarantine(AbsolutePath(directory), name);
+Result<std::string> WriteToQuarantine(const std::string& directory, const std::string& name,
+                                      const std::string& bytes) {
+  const Result<std::string> to = NextQuarantinePath(AbsolutePath(directory), name);
   CAIRN_RETURN_IF_ERROR(to.status());
-  const Status kept = ReplaceFile(to.value(), bytes);
-  return kept.ok() ? to : Result<std::string>(kept);
+  const Status written = ReplaceFile(to.value(), bytes);
+  return written.ok() ? to : Result<std::string>(written);
 }
 
 }  // namespace cairn::storage

@@ -12,10 +12,10 @@ namespace cairn::storage {
 /// 1, and returns the new absolute path. A non-empty `new_name` replaces `name` in the new path. No
 /// process may have the data open.
 Result<std::string> MoveToQuarantine(const std::string& directory, const std::string& name,
-                                     const std::string& as = {});
+                                     const std::string& new_name = {});
 
 /// Durably writes a new file `directory`/quarantine/`name`-N, and returns its absolute path.
-Result<std::string> KeepInQuarantine(const std::string& directory, const std::string& name,
-                                     const std::string& bytes);
+Result<std::string> WriteToQuarantine(const std::string& directory, const std::string& name,
+                                      const std::string& bytes);
 
 }  // namespace cairn::storage

@@ -122,7 +122,7 @@ int LevelZeroTablesOf(rocksdb::DB* db) {
   return db->GetProperty("rocksdb.num-files-at-level0", &count) ? std::stoi(count) : 0;
 }
 
-bool IsDamage(const rocksdb::Status& status, const Refusals& refusals) {
+bool IsDamage(const rocksdb::Status& status, const IoErrors& refusals) {
   const bool surroundings = status.IsNoSpace() || status.IsMemoryLimit() || status.IsBusy() ||
                             status.IsTimedOut() || status.IsTryAgain() || status.IsAborted() ||
                             status.IsShutdownInProgress() || status.IsIncomplete();
@@ -133,8 +133,8 @@ std::optional<TableFailure> CheckLiveTables(rocksdb::DB* db, rocksdb::Env* env, 
                                             const std::function<bool()>& proceed) {
   std::optional<TableFailure> failure;
   for (const std::string& path : PathsOfLiveTables(db)) {
-    const auto refusals = std::make_shared<Refusals>();
-    const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(env, refusals);
+    const auto refusals = std::make_shared<IoErrors>();
+    const std::unique_ptr<rocksdb::Env> watched = NewMonitoredEnv(env, refusals);
     rocksdb::Options options = db->GetOptions();
     options.env = watched.get();
     const rocksdb::Status status = CheckTable(path, options, check);
@@ -152,7 +152,7 @@ std::optional<TableFailure> CheckLiveTables(rocksdb::DB* db, rocksdb::Env* env, 
   return failure;
 }
 
-Status OpenFailure(const std::string& path, const rocksdb::Status& status, const Refusals& refusals,
+Status OpenFailure(const std::string& path, const rocksdb::Status& status, const IoErrors& refusals,
                    const std::string& next) {
   const std::string what =
       "could not open " + path + ": RocksDB says \"" + status.ToString() + "\".";

@@ -12,7 +12,7 @@
 #include "rocksdb/options.h"
 #include "rocksdb/slice.h"
 #include "rocksdb/status.h"
-#include "storage/files/refusals.h"
+#include "storage/files/io_errors.h"
 
 namespace cairn::storage {
 
@@ -37,15 +37,15 @@ void DropCachedBlocks(const rocksdb::DB& db);
 [[nodiscard]] int LevelZeroTablesOf(rocksdb::DB* db);
 
 /// Whether the files are damaged: RocksDB read something wrong or missed a file, and the system
-/// refused nothing (refusals.h).
-[[nodiscard]] bool IsDamage(const rocksdb::Status& status, const Refusals& refusals);
+/// refused nothing (io_errors.h).
+[[nodiscard]] bool IsDamage(const rocksdb::Status& status, const IoErrors& refusals);
 
 enum class TableCheck { kIndex, kAllBlocks };
 
 struct TableFailure {
   std::string path;
   rocksdb::Status status;
-  std::shared_ptr<Refusals> refusals;  ///< Of this table's check alone.
+  std::shared_ptr<IoErrors> refusals;  ///< Of this table's check alone.
 };
 
 /// Opens each live table of `db` anew and compares checksums. Returns the first damaged table, or
@@ -59,6 +59,6 @@ struct TableFailure {
 /// The Status of a database that could not be opened or read: Integrity if it is damaged, otherwise
 /// Other with advice. `next` says what to do about damage.
 [[nodiscard]] Status OpenFailure(const std::string& path, const rocksdb::Status& status,
-                                 const Refusals& refusals, const std::string& next);
+                                 const IoErrors& refusals, const std::string& next);
 
 }  // namespace cairn::storage

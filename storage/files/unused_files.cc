@@ -11,10 +11,10 @@
 namespace cairn::storage {
 namespace {
 
-constexpr int kDeletionAttempts = 200;
-constexpr std::chrono::milliseconds kDeletionPause(50);
+constexpr int kMaxDeletionAttempts = 200;
+constexpr std::chrono::milliseconds kDeletionRetryInterval(50);
 
-std::string WithoutFolder(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+std::string StripDirectory(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 /// RocksDB's files have numeric names, unlike a file that is waiting to be ingested.
 bool IsTableOrBlobFile(const std::string& name) {
@@ -42,11 +42,11 @@ FileNames LiveFiles(rocksdb::DB* db) {
   for (const rocksdb::ColumnFamilyMetaData& files : families) {
     for (const rocksdb::LevelMetaData& level : files.levels) {
       for (const rocksdb::SstFileMetaData& table : level.files) {
-        names.insert(WithoutFolder(table.name));
+        names.insert(StripDirectory(table.name));
       }
     }
     for (const rocksdb::BlobMetaData& blob : files.blob_files) {
-      names.insert(WithoutFolder(blob.blob_file_name));
+      names.insert(StripDirectory(blob.blob_file_name));
     }
   }
   return names;
@@ -65,24 +65,25 @@ FileNames UnusedFiles(rocksdb::DB* db) {
   return unused;
 }
 
-void KeepUnused(rocksdb::DB* db, FileNames* names) {
+void RetainUnusedNames(rocksdb::DB* db, FileNames* names) {
   const FileNames unused = UnusedFiles(db);
   std::erase_if(*names, [&](const std::string& name) { return !unused.contains(name); });
 }
 
 rocksdb::Status DeleteUnusedFiles(rocksdb::DB* db, const std::atomic<bool>& stop) {
-  FileNames left = UnusedFiles(db);
-  for (int attempt = 0; !left.empty() && !stop && attempt < kDeletionAttempts; ++attempt) {
+  FileNames remaining = UnusedFiles(db);
+  for (int attempt = 0; !remaining.empty() && !stop && attempt < kMaxDeletionAttempts; ++attempt) {
     if (attempt > 0) {
-      std::this_thread::sleep_for(kDeletionPause);
+      std::this_thread::sleep_for(kDeletionRetryInterval);
     }
     PurgeObsoleteFiles(db);
-    KeepUnused(db, &left);
+    RetainUnusedNames(db, &remaining);
   }
   std::uint64_t running = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &running);
-  return left.empty() || running > 0 ? rocksdb::Status::OK()
-                                     : rocksdb::Status::IOError(*left.begin(), "not deleted");
+  return remaining.empty() || running > 0
+             ? rocksdb::Status::OK()
+             : rocksdb::Status::IOError(*remaining.begin(), "not deleted");
 }
 
 }  // namespace cairn::storage

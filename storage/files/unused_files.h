@@ -20,7 +20,7 @@ using FileNames = std::set<std::string>;
 [[nodiscard]] FileNames UnusedFiles(rocksdb::DB* db);
 
 /// Removes from `names` the files that are deleted or live.
-void KeepUnused(rocksdb::DB* db, FileNames* names);
+void RetainUnusedNames(rocksdb::DB* db, FileNames* names);
 
 /// Makes RocksDB delete the currently unused files. Waits up to about 10 s for their readers, or
 /// until `stop` is set. Fails if a file remains, unless a compaction is running and will delete it.

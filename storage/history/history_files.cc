@@ -38,7 +38,7 @@ std::vector<Hash> ReadHashes(const FileDescriptor& file, std::uint64_t first, st
 
 }  // namespace
 
-Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most) {
+Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot max_size) {
   CAIRN_RETURN_IF_ERROR(MakeDirectories(directory));
   HistoryFiles files;
   for (std::size_t i = 0; i < files.levels_.size(); ++i) {
@@ -49,16 +49,16 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
     if (bytes < 0) {
       return SystemError("open", level.path, errno);
     }
-    const std::uint64_t usable = std::min(static_cast<std::uint64_t>(bytes) / kHashBytes, most);
-    level.written = usable - usable % kTile;
-    level.fresh = ReadHashes(level.file, level.written, i == 0 ? 0 : usable - level.written);
-    level.saved = level.count();
-    if (::ftruncate(level.file.get(), static_cast<off_t>(level.saved * kHashBytes)) != 0) {
+    const std::uint64_t usable = std::min(static_cast<std::uint64_t>(bytes) / kHashBytes, max_size);
+    level.tail_start = usable - usable % kTileSize;
+    level.tail = ReadHashes(level.file, level.tail_start, i == 0 ? 0 : usable - level.tail_start);
+    level.in_file = level.count();
+    if (::ftruncate(level.file.get(), static_cast<off_t>(level.in_file * kHashBytes)) != 0) {
       return SystemError("shorten", level.path, errno);
     }
-    while (i > 0 && level.count() < most) {  // Each hash is the root of a tile one level down.
-      std::vector<Hash> tile = files.Read(i - 1, level.count() * kTile, kTile);
-      if (tile.size() < kTile) {
+    while (i > 0 && level.count() < max_size) {  // Each hash is the root of a tile one level down.
+      std::vector<Hash> tile = files.Read(i - 1, level.count() * kTileSize, kTileSize);
+      if (tile.size() < kTileSize) {
         return Status::Other("could not read " + files.levels_.at(i - 1).path +
                              ". Check the disk, or remove the directory " + directory +
                              ": it is rebuilt from the chain.");
@@ -66,15 +66,15 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
       if (std::ranges::any_of(tile, &Hash::IsZero)) {
         return Open(directory, 0);
       }
-      level.fresh.push_back(chain::MerkleRoot(std::move(tile)));
+      level.tail.push_back(chain::MerkleRoot(std::move(tile)));
     }
-    most = level.count() / kTile;
+    max_size = level.count() / kTileSize;
   }
-  const auto tree = chain::HistoryTree::Resume(
-      files.levels_[0].count(),
-      [&files](std::size_t level, std::uint64_t first, std::size_t count) {
-        return files.Read(level, first, count);
-      });
+  const auto tree =
+      chain::HistoryTree::Load(files.levels_[0].count(),
+                               [&files](std::size_t level, std::uint64_t first, std::size_t count) {
+                                 return files.Read(level, first, count);
+                               });
   if (!tree) {
     return Status::Other("could not read " + directory + ". Check the disk.");
   }
@@ -82,12 +82,12 @@ Result<HistoryFiles> HistoryFiles::Open(const std::string& directory, Slot most)
   return files;
 }
 
-void HistoryFiles::Add(const Hash& block) { AddLeaf(chain::LeafOf(ViewOf(block.bytes))); }
+void HistoryFiles::Add(const Hash& block) { AddLeaf(chain::HashLeaf(ViewOf(block.bytes))); }
 
 void HistoryFiles::AddLeaf(const Hash& leaf) {
   const std::vector<Hash> entries = tree_.AppendLeaf(leaf);
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    levels_.at(i).fresh.push_back(entries[i]);
+    levels_.at(i).tail.push_back(entries[i]);
   }
 }
 
@@ -95,43 +95,43 @@ std::vector<Hash> HistoryFiles::Read(std::size_t level, std::uint64_t first,
                                      std::size_t count) const {
   const Level& from = levels_.at(level);
   CAIRN_CHECK(first + count <= from.count(), "only hashes that the tree has can be read");
-  if (first < from.written) {
+  if (first < from.tail_start) {
     return ReadHashes(from.file, first, count);
   }
-  const auto begin = from.fresh.begin() + static_cast<std::ptrdiff_t>(first - from.written);
+  const auto begin = from.tail.begin() + static_cast<std::ptrdiff_t>(first - from.tail_start);
   return {begin, begin + static_cast<std::ptrdiff_t>(count)};
 }
 
 std::vector<Hash> HistoryFiles::ReadChecked(std::size_t level, std::uint64_t first,
                                             std::size_t count) const {
   const Level& from = levels_.at(level);
-  if (first >= from.written) {
+  if (first >= from.tail_start) {
     return Read(level, first, count);
   }
-  CAIRN_CHECK(first % kTile + count <= kTile, "hashes are read within one tile");
-  const std::uint64_t tile = first / kTile;
-  if (from.checked != tile) {
-    const std::vector<Hash> above = ReadChecked(level + 1, tile, 1);
-    if (above.empty()) {
+  CAIRN_CHECK(first % kTileSize + count <= kTileSize, "hashes are read within one tile");
+  const std::uint64_t tile = first / kTileSize;
+  if (from.checked_tile != tile) {
+    const std::vector<Hash> parent = ReadChecked(level + 1, tile, 1);
+    if (parent.empty()) {
       return {};
     }
-    std::vector<Hash> hashes = ReadHashes(from.file, tile * kTile, kTile);
-    if (hashes.size() < kTile || chain::MerkleRoot(hashes) != above.front()) {
+    std::vector<Hash> hashes = ReadHashes(from.file, tile * kTileSize, kTileSize);
+    if (hashes.size() < kTileSize || chain::MerkleRoot(hashes) != parent.front()) {
       const Slot before = tile << (chain::kLevelBits * (level + 1));
-      sound_ = std::min(before, sound_.value_or(before));
+      valid_blocks_ = std::min(before, valid_blocks_.value_or(before));
       return {};
     }
-    from.checked = tile;
+    from.checked_tile = tile;
     from.checked_hashes = std::move(hashes);
   }
-  const auto begin = from.checked_hashes.begin() + static_cast<std::ptrdiff_t>(first % kTile);
+  const auto begin = from.checked_hashes.begin() + static_cast<std::ptrdiff_t>(first % kTileSize);
   return {begin, begin + static_cast<std::ptrdiff_t>(count)};
 }
 
-bool HistoryFiles::EdgeFits(const chain::KeptTiles& kept) const {
+bool HistoryFiles::TailMatches(const chain::KeptTiles& kept) const {
   for (std::size_t level = 0; level + 1 < levels_.size(); ++level) {
-    for (std::uint64_t tile = levels_.at(level + 1).written; HasWritten(level, tile); ++tile) {
-      if (kept.Has(level, tile) && !FitsAbove(level, tile)) {
+    for (std::uint64_t tile = levels_.at(level + 1).tail_start; IsWritten(level, tile); ++tile) {
+      if (kept.Has(level, tile) && !MatchesParent(level, tile)) {
         return false;
       }
     }
@@ -139,49 +139,49 @@ bool HistoryFiles::EdgeFits(const chain::KeptTiles& kept) const {
   return true;
 }
 
-bool HistoryFiles::FitsAbove(std::size_t level, std::uint64_t tile) const {
-  std::vector<Hash> hashes = ReadHashes(levels_.at(level).file, tile * kTile, kTile);
-  const std::vector<Hash> above = ReadHashes(levels_.at(level + 1).file, tile, 1);
-  return hashes.size() < kTile || above.empty() ||
-         chain::MerkleRoot(std::move(hashes)) == above.front();
+bool HistoryFiles::MatchesParent(std::size_t level, std::uint64_t tile) const {
+  std::vector<Hash> hashes = ReadHashes(levels_.at(level).file, tile * kTileSize, kTileSize);
+  const std::vector<Hash> parent = ReadHashes(levels_.at(level + 1).file, tile, 1);
+  return hashes.size() < kTileSize || parent.empty() ||
+         chain::MerkleRoot(std::move(hashes)) == parent.front();
 }
 
-std::vector<HistoryFiles::Piece> HistoryFiles::Unwritten() const {
-  std::vector<Piece> pieces;
+std::vector<HistoryFiles::Chunk> HistoryFiles::UnwrittenChunks() const {
+  std::vector<Chunk> chunks;
   for (std::size_t i = 0; i < levels_.size(); ++i) {
     const Level& level = levels_.at(i);
-    const std::size_t some = i == 0 ? level.fresh.size() % kTile : 0;
-    if (level.count() - some > level.saved) {
-      pieces.push_back(
+    const std::size_t partial = i == 0 ? level.tail.size() % kTileSize : 0;
+    if (level.count() - partial > level.in_file) {
+      chunks.push_back(
           {i,
-           level.written,
-           {level.fresh.begin(), level.fresh.end() - static_cast<std::ptrdiff_t>(some)}});
+           level.tail_start,
+           {level.tail.begin(), level.tail.end() - static_cast<std::ptrdiff_t>(partial)}});
     }
   }
-  return pieces;
+  return chunks;
 }
 
-Status HistoryFiles::Write(const Piece& piece) const {
-  const Level& level = levels_.at(piece.level);
+Status HistoryFiles::Write(const Chunk& chunk) const {
+  const Level& level = levels_.at(chunk.level);
   return WriteAt(
       level.file, level.path,
-      {reinterpret_cast<const char*>(piece.hashes.data()), piece.hashes.size() * kHashBytes},
-      piece.first * kHashBytes);
+      {reinterpret_cast<const char*>(chunk.hashes.data()), chunk.hashes.size() * kHashBytes},
+      chunk.first * kHashBytes);
 }
 
-void HistoryFiles::Forget(const Piece& piece) {
-  Level& level = levels_.at(piece.level);
-  CAIRN_CHECK(piece.first == level.written, "tiles are written in order");
-  level.saved = piece.first + piece.hashes.size();
-  const std::size_t whole = piece.hashes.size() - piece.hashes.size() % kTile;
-  level.written += whole;
-  level.fresh.erase(level.fresh.begin(), level.fresh.begin() + static_cast<std::ptrdiff_t>(whole));
+void HistoryFiles::MarkWritten(const Chunk& chunk) {
+  Level& level = levels_.at(chunk.level);
+  CAIRN_CHECK(chunk.first == level.tail_start, "tiles are written in order");
+  level.in_file = chunk.first + chunk.hashes.size();
+  const std::size_t whole = chunk.hashes.size() - chunk.hashes.size() % kTileSize;
+  level.tail_start += whole;
+  level.tail.erase(level.tail.begin(), level.tail.begin() + static_cast<std::ptrdiff_t>(whole));
 }
 
-Status HistoryFiles::Lengthen(Slot size) const {
+Status HistoryFiles::Resize(Slot size) const {
   for (std::size_t i = 0; i < levels_.size(); ++i) {
     const Level& level = levels_.at(i);
-    const auto bytes = static_cast<off_t>(chain::EntriesOf(i, size) * kHashBytes);
+    const auto bytes = static_cast<off_t>(chain::LevelSize(i, size) * kHashBytes);
     if (::ftruncate(level.file.get(), bytes) != 0) {
       return SystemError("lengthen", level.path, errno);
     }
@@ -192,10 +192,10 @@ Status HistoryFiles::Lengthen(Slot size) const {
 Status HistoryFiles::KeepOnly(const chain::KeptTiles& kept) const {
   for (std::size_t i = 0; i < levels_.size(); ++i) {
     const Level& level = levels_.at(i);
-    for (const chain::KeptTiles::Gap& gap : kept.GapsOf(i)) {
+    for (const chain::KeptTiles::Gap& gap : kept.Gaps(i)) {
       if (::fallocate(level.file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                      static_cast<off_t>(gap.begin * kTile * kHashBytes),
-                      static_cast<off_t>((gap.end - gap.begin) * kTile * kHashBytes)) != 0) {
+                      static_cast<off_t>(gap.begin * kTileSize * kHashBytes),
+                      static_cast<off_t>((gap.end - gap.begin) * kTileSize * kHashBytes)) != 0) {
         return SystemError("punch a hole into", level.path, errno);
       }
     }

@@ -23,18 +23,18 @@ namespace cairn::storage {
 
 class HistoryFiles {
  public:
-  static constexpr std::size_t kTile = std::size_t{1} << chain::kLevelBits;
+  static constexpr std::size_t kTileSize = std::size_t{1} << chain::kLevelBits;
 
   /// Opens or creates the files in `directory`, and truncates them to at most `max_size` blocks.
   /// Empties them if the parent hash of a dropped tile is missing. Returns kOther on an I/O error.
-  static Result<HistoryFiles> Open(const std::string& directory, Slot most);
+  static Result<HistoryFiles> Open(const std::string& directory, Slot max_size);
 
   [[nodiscard]] const chain::HistoryTree& tree() const { return tree_; }
   /// Appends the block at slot tree().size(), in memory only.
   void Add(const Hash& block);
   /// Like Add, but takes the block's leaf hash.
   void AddLeaf(const Hash& leaf);
-  /// Implements chain::ReadLevel: returns fewer hashes if a read fails.
+  /// Implements chain::LevelReader: returns fewer hashes if a read fails.
   [[nodiscard]] std::vector<Hash> Read(std::size_t level, std::uint64_t first,
                                        std::size_t count) const;
 
@@ -43,34 +43,34 @@ class HistoryFiles {
   [[nodiscard]] std::vector<Hash> ReadChecked(std::size_t level, std::uint64_t first,
                                               std::size_t count) const;
   /// Returns the number of blocks before the first damage that ReadChecked has found, if any.
-  [[nodiscard]] const std::optional<Slot>& sound() const { return sound_; }
+  [[nodiscard]] const std::optional<Slot>& valid_blocks() const { return valid_blocks_; }
 
   /// Returns true if both the tile and its parent hash are in the files.
-  [[nodiscard]] bool HasWritten(std::size_t level, std::uint64_t tile) const {
-    return level + 1 < levels_.size() && (tile + 1) * kTile <= levels_.at(level).written &&
-           tile < levels_.at(level + 1).saved;
+  [[nodiscard]] bool IsWritten(std::size_t level, std::uint64_t tile) const {
+    return level + 1 < levels_.size() && (tile + 1) * kTileSize <= levels_.at(level).tail_start &&
+           tile < levels_.at(level + 1).in_file;
   }
   /// Returns true if the tile's root equals its parent hash, or if a file can't be read. Requires:
   /// IsWritten. May run while another thread adds blocks.
-  [[nodiscard]] bool FitsAbove(std::size_t level, std::uint64_t tile) const;
+  [[nodiscard]] bool MatchesParent(std::size_t level, std::uint64_t tile) const;
 
   /// Returns true if the hashes that Open loaded into memory match the kept tiles below them.
-  [[nodiscard]] bool EdgeFits(const chain::KeptTiles& kept) const;
+  [[nodiscard]] bool TailMatches(const chain::KeptTiles& kept) const;
 
   /// Consecutive hashes of one level that are to be written.
-  struct Piece {
+  struct Chunk {
     std::size_t level = 0;
     std::uint64_t first = 0;  ///< The index of the first hash.
     std::vector<Hash> hashes;
   };
-  [[nodiscard]] std::vector<Piece> Unwritten() const;
+  [[nodiscard]] std::vector<Chunk> UnwrittenChunks() const;
   /// Writes the chunk at its offset. May run while another thread adds blocks.
-  [[nodiscard]] Status Write(const Piece& piece) const;
+  [[nodiscard]] Status Write(const Chunk& chunk) const;
   /// Records that the chunk was written, and drops its complete tiles from memory.
-  void Forget(const Piece& piece);
+  void MarkWritten(const Chunk& chunk);
   /// Resizes the files for a history of `size` blocks; unwritten ranges become holes. Only a later
   /// Open sees the result.
-  [[nodiscard]] Status Lengthen(Slot size) const;
+  [[nodiscard]] Status Resize(Slot size) const;
   /// Frees the disk space of all tiles that are not kept. May run while another thread adds blocks.
   [[nodiscard]] Status KeepOnly(const chain::KeptTiles& kept) const;
 
@@ -78,19 +78,19 @@ class HistoryFiles {
   struct Level {
     std::string path;
     FileDescriptor file;
-    std::uint64_t written = 0;  // The complete tiles before this index are only in the file.
-    std::vector<Hash> fresh;    // The hashes from tail_start on.
-    std::uint64_t saved = 0;    // The number of hashes in the file.
+    std::uint64_t tail_start = 0;  // The complete tiles before this index are only in the file.
+    std::vector<Hash> tail;        // The hashes from tail_start on.
+    std::uint64_t in_file = 0;     // The number of hashes in the file.
     // Caches the last verified tile, because a proof reads it several times.
-    mutable std::optional<std::uint64_t> checked;
+    mutable std::optional<std::uint64_t> checked_tile;
     mutable std::vector<Hash> checked_hashes;
 
-    [[nodiscard]] std::uint64_t count() const { return written + fresh.size(); }
+    [[nodiscard]] std::uint64_t count() const { return tail_start + tail.size(); }
   };
 
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;
-  mutable std::optional<Slot> sound_;
+  mutable std::optional<Slot> valid_blocks_;
 };
 
 }  // namespace cairn::storage

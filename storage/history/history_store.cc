@@ -15,20 +15,20 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kEvery = std::chrono::seconds(1);
+constexpr auto kHistoryPollInterval = std::chrono::seconds(1);
 /// Checking this many tiles takes about a millisecond.
-constexpr int kTilesAStep = 16;
+constexpr int kTilesPerScrub = 16;
 /// The tiles that are checked before first use: a million blocks, in less than a second.
-constexpr std::uint64_t kTilesAtStart = 4096;
-constexpr auto kSayEvery = std::chrono::seconds(5);
+constexpr std::uint64_t kTilesCheckedAtStart = 4096;
+constexpr auto kHistoryLogInterval = std::chrono::seconds(5);
 /// A head has at most nine signatures.
 constexpr std::size_t kMaxHeadBytes = std::size_t{64} << 10;
 /// File names are zero-padded to this length, so that they sort by the head's size.
-constexpr std::size_t kNameDigits = 20;
+constexpr std::size_t kHeadNameDigits = 20;
 
 std::string HeadFileName(Slot size) {
   const std::string digits = std::to_string(size);
-  return std::string(kNameDigits - digits.size(), '0') + digits;
+  return std::string(kHeadNameDigits - digits.size(), '0') + digits;
 }
 
 }  // namespace
@@ -54,32 +54,32 @@ Status CopyHeads(const std::string& from, const std::string& to) {
 
 Result<std::unique_ptr<HistoryStore>> HistoryStore::Open(const std::string& directory,
                                                          const Ledger* ledger, Slot decided,
-                                                         Say say,
+                                                         LogCallback log,
                                                          std::shared_ptr<const BaseFile> base) {
   const std::string path = directory + "/history";
   CAIRN_RETURN_IF_ERROR(MakeDirectories(path + "/heads"));
   Result<HistoryFiles> files = HistoryFiles::Open(path, decided + 1);
   CAIRN_RETURN_IF_ERROR(files.status());
   return std::unique_ptr<HistoryStore>(new HistoryStore(path, std::move(files).value(), ledger,
-                                                        decided, std::move(say), std::move(base)));
+                                                        decided, std::move(log), std::move(base)));
 }
 
 HistoryStore::HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided,
-                           Say say, std::shared_ptr<const BaseFile> base)
+                           LogCallback log, std::shared_ptr<const BaseFile> base)
     : path_(std::move(path)),
       ledger_(ledger),
-      say_(std::move(say)),
+      log_(std::move(log)),
       base_(std::move(base)),
       files_(std::move(files)),
-      all_(decided + 1),
-      said_at_(Clock::now()) {
+      total_(decided + 1),
+      progress_logged_at_(Clock::now()) {
   thread_ = std::thread([this] { Run(); });
 }
 
 HistoryStore::~HistoryStore() {
   {
     const std::lock_guard lock(mutex_);
-    leave_ = true;
+    stopping_ = true;
   }
   changed_.notify_one();
   thread_.join();
@@ -87,66 +87,67 @@ HistoryStore::~HistoryStore() {
 
 void HistoryStore::Add(Slot slot, const Hash& block) {
   const std::lock_guard lock(mutex_);
-  all_ = slot + 1;
-  if (compared_ && files_.tree().size() == slot) {
+  total_ = slot + 1;
+  if (is_validated_ && files_.tree().size() == slot) {
     files_.Add(block);
   } else {
-    behind_ = true;
+    is_behind_ = true;
     changed_.notify_one();
   }
 }
 
 HistoryStore::Progress HistoryStore::progress() const {
   const std::lock_guard lock(mutex_);
-  return {compared_ ? files_.tree().size() : 0, all_};
+  return {is_validated_ ? files_.tree().size() : 0, total_};
 }
 
 std::optional<Hash> HistoryStore::RootAt(Slot size) const {
   {
     const std::lock_guard lock(mutex_);
-    if (compared_ && files_.tree().size() == size) {
+    if (is_validated_ && files_.tree().size() == size) {
       return files_.tree().Root();
     }
   }
-  return size == 0 ? std::nullopt : Subtrees()(0, size);
+  return size == 0 ? std::nullopt : SubtreeReader()(0, size);
 }
 
-chain::SubtreeRoot HistoryStore::Subtrees() const {
-  const chain::SubtreeRoot roots =
-      chain::FromLevels([this](std::size_t level, std::uint64_t first, std::size_t count) {
+chain::SubtreeRootFn HistoryStore::SubtreeReader() const {
+  const chain::SubtreeRootFn roots =
+      chain::MakeSubtreeRootFn([this](std::size_t level, std::uint64_t first, std::size_t count) {
         return ReadKept(level, first, count);
       });
   return [this, roots](std::uint64_t begin, std::uint64_t end) -> std::optional<Hash> {
     const std::lock_guard lock(mutex_);
-    return compared_ && end <= files_.tree().size() ? roots(begin, end) : std::nullopt;
+    return is_validated_ && end <= files_.tree().size() ? roots(begin, end) : std::nullopt;
   };
 }
 
-chain::ReadLevel HistoryStore::Levels() const {
+chain::LevelReader HistoryStore::LevelReader() const {
   return [this](std::size_t level, std::uint64_t first, std::size_t count) {
     const std::lock_guard lock(mutex_);
-    return compared_ && first + count <= chain::EntriesOf(level, files_.tree().size())
+    return is_validated_ && first + count <= chain::LevelSize(level, files_.tree().size())
                ? ReadKept(level, first, count)
                : std::vector<Hash>();
   };
 }
 
-chain::KeptTiles HistoryStore::tiles() const {
+chain::KeptTiles HistoryStore::kept_tiles() const {
   const std::lock_guard lock(mutex_);
   return tiles_;
 }
 
 std::vector<Hash> HistoryStore::ReadKept(std::size_t level, std::uint64_t first,
                                          std::size_t count) const {
-  return tiles_.Has(level, first / HistoryFiles::kTile) ? files_.ReadChecked(level, first, count)
-                                                        : std::vector<Hash>();
+  return tiles_.Has(level, first / HistoryFiles::kTileSize)
+             ? files_.ReadChecked(level, first, count)
+             : std::vector<Hash>();
 }
 
 Status HistoryStore::KeepHead(Slot size, const std::string& note) const {
   return ReplaceFile(path_ + "/heads/" + HeadFileName(size), note);
 }
 
-Result<std::vector<Slot>> HistoryStore::KeptSizes() const {
+Result<std::vector<Slot>> HistoryStore::KeptHeadSizes() const {
   const Result<std::vector<std::string>> names = ListNames(path_ + "/heads");
   CAIRN_RETURN_IF_ERROR(names.status());
   std::vector<Slot> sizes;
@@ -168,7 +169,7 @@ Status HistoryStore::DeleteHead(Slot size) const {
 }
 
 Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
-  const Result<std::vector<Slot>> sizes = KeptSizes();
+  const Result<std::vector<Slot>> sizes = KeptHeadSizes();
   CAIRN_RETURN_IF_ERROR(sizes.status());
   std::vector<std::string> notes;
   for (const Slot size : sizes.value()) {
@@ -183,36 +184,36 @@ Result<std::vector<std::string>> HistoryStore::KeptHeads() const {
 
 void HistoryStore::Run() {
   Clock::duration pause{};
-  while (Pause(pause)) {
+  while (WaitForWork(pause)) {
     const Clock::time_point began = Clock::now();
     const bool busy = CatchUp();
     WriteTiles();
     if (!busy) {
       FreeDroppedTiles();
-      CheckTiles();
+      ScrubTiles();
     }
     // Sleeping as long as the work took limits the thread to half of a core.
-    pause = busy ? Clock::now() - began : Clock::duration(kEvery);
+    pause = busy ? Clock::now() - began : Clock::duration(kHistoryPollInterval);
   }
   WriteTiles();
   if (const Status synced = SyncFiles(path_); !synced.ok()) {
-    Complain("the history for proofs may be rebuilt after a power loss: " + synced.message());
+    LogError("the history for proofs may be rebuilt after a power loss: " + synced.message());
   }
 }
 
-bool HistoryStore::Pause(Clock::duration time) {
+bool HistoryStore::WaitForWork(Clock::duration time) {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, time, [this] { return leave_ || behind_; });
-  behind_ = false;
-  return !leave_;
+  changed_.wait_for(lock, time, [this] { return stopping_ || is_behind_; });
+  is_behind_ = false;
+  return !stopping_;
 }
 
-Result<std::vector<Hash>> HistoryStore::LeavesOf(Slot first, Slot last) const {
+Result<std::vector<Hash>> HistoryStore::ReadLeaves(Slot first, Slot last) const {
   std::vector<Hash> leaves;
   const std::shared_ptr<CheckpointFile> file = base_ == nullptr ? nullptr : base_->get();
   if (file != nullptr && first <= file->index()->slot()) {
     const std::size_t count = std::min(last, file->index()->slot()) + 1 - first;
-    leaves = checkpoint::LevelsOf(file->reader())(0, first, count);
+    leaves = checkpoint::MakeLevelReader(file->reader())(0, first, count);
     if (leaves.size() != count) {
       return Status::Integrity("the hash of block " + std::to_string(first) + " in " +
                                file->path() + " can't be read");
@@ -223,27 +224,27 @@ Result<std::vector<Hash>> HistoryStore::LeavesOf(Slot first, Slot last) const {
     const Result<std::vector<Hash>> hashes = ledger_->HashesOf(first, last);
     CAIRN_RETURN_IF_ERROR(hashes.status());
     for (const Hash& hash : hashes.value()) {
-      leaves.push_back(chain::LeafOf(ViewOf(hash.bytes)));
+      leaves.push_back(chain::HashLeaf(ViewOf(hash.bytes)));
     }
   }
   return leaves;
 }
 
-Status HistoryStore::Follow(const CheckpointFile& base) {
+Status HistoryStore::AdoptBase(const CheckpointFile& base) {
   const Slot slot = base.index()->slot();
-  if (followed_ != slot) {
+  if (adopted_base_ != slot) {
     Result<chain::KeptTiles> kept = checkpoint::ReadKeptTiles(base.reader());
     CAIRN_RETURN_IF_ERROR(kept.status());
-    followed_ = slot;
+    adopted_base_ = slot;
     const std::lock_guard lock(mutex_);
     tiles_ = std::move(kept).value();
   }
   {
     const std::lock_guard lock(mutex_);
-    if (files_.tree().size() / HistoryFiles::kTile >= (slot + 1) / HistoryFiles::kTile) {
+    if (files_.tree().size() / HistoryFiles::kTileSize >= (slot + 1) / HistoryFiles::kTileSize) {
       return Status::Ok();
     }
-    compared_ = false;  // Keeps other threads away from the files.
+    is_validated_ = false;  // Keeps other threads away from the files.
   }
   return CopyTiles(base);
 }
@@ -254,20 +255,20 @@ Status HistoryStore::CopyTiles(const CheckpointFile& base) {
   CAIRN_RETURN_IF_ERROR(emptied.status());
   Status status;
   const Status read = checkpoint::ScanTiles(base.reader(), [&](const checkpoint::Tile& tile) {
-    const std::uint64_t first = tile.number * HistoryFiles::kTile;
+    const std::uint64_t first = tile.number * HistoryFiles::kTileSize;
     if (tile.level == 0) {
-      SayProgress({first, progress().all});
+      LogProgress({first, progress().total});
     }
     status = emptied->Write({tile.level, first, tile.hashes});
     const std::lock_guard lock(mutex_);
-    status = leave_ ? Status::Unavailable("the node stops") : status;
+    status = stopping_ ? Status::Unavailable("the node stops") : status;
     return status.ok();
   });
   CAIRN_RETURN_IF_ERROR(status);
   CAIRN_RETURN_IF_ERROR(read);
   // Sync before resizing: after a power loss, zeros in place of the tiles would count as damage.
   CAIRN_RETURN_IF_ERROR(SyncFiles(path_));
-  CAIRN_RETURN_IF_ERROR(emptied->Lengthen(size));
+  CAIRN_RETURN_IF_ERROR(emptied->Resize(size));
   Result<HistoryFiles> copied = HistoryFiles::Open(path_, size);
   CAIRN_RETURN_IF_ERROR(copied.status());
   const std::lock_guard lock(mutex_);
@@ -278,29 +279,29 @@ Status HistoryStore::CopyTiles(const CheckpointFile& base) {
 bool HistoryStore::CatchUp() {
   const std::shared_ptr<CheckpointFile> base = base_ == nullptr ? nullptr : base_->get();
   const Clock::time_point began = Clock::now();
-  if (base != nullptr && began >= copy_at_) {
-    if (const Status followed = Follow(*base); followed.ok()) {
-      copy_at_ = {};
-    } else if (Pause({})) {
-      Complain("the history for proofs waits for the base: " + followed.message());
-      copy_at_ = Clock::now() + (Clock::now() - began) + kEvery;
+  if (base != nullptr && began >= next_copy_at_) {
+    if (const Status adopted = AdoptBase(*base); adopted.ok()) {
+      next_copy_at_ = {};
+    } else if (WaitForWork({})) {
+      LogError("the history for proofs waits for the base: " + adopted.message());
+      next_copy_at_ = Clock::now() + (Clock::now() - began) + kHistoryPollInterval;
     } else {
       return false;
     }
   }
-  if (!compared_ && (copy_at_ > began || !Compare(base.get()))) {
+  if (!is_validated_ && (next_copy_at_ > began || !Validate(base.get()))) {
     return false;
   }
-  const Progress there = progress();
-  SayProgress(there);
-  if (there.whole()) {
+  const Progress current = progress();
+  LogProgress(current);
+  if (current.is_complete()) {
     return false;
   }
-  const Slot end_of_tile = (there.size / HistoryFiles::kTile + 1) * HistoryFiles::kTile;
+  const Slot end_of_tile = (current.size / HistoryFiles::kTileSize + 1) * HistoryFiles::kTileSize;
   const Result<std::vector<Hash>> hashes =
-      LeavesOf(there.size, std::min(there.all, end_of_tile) - 1);
+      ReadLeaves(current.size, std::min(current.total, end_of_tile) - 1);
   if (!hashes.ok()) {
-    Complain("the history for proofs waits for a block: " + hashes.status().message());
+    LogError("the history for proofs waits for a block: " + hashes.status().message());
     return false;
   }
   const std::lock_guard lock(mutex_);
@@ -310,151 +311,152 @@ bool HistoryStore::CatchUp() {
   return true;
 }
 
-std::optional<bool> HistoryStore::EndsLike(const CheckpointFile& base) const {
-  const chain::ReadLevel levels = checkpoint::LevelsOf(base.reader());
+std::optional<bool> HistoryStore::MatchesBase(const CheckpointFile& base) const {
+  const chain::LevelReader levels = checkpoint::MakeLevelReader(base.reader());
   const Slot size = base.index()->slot() + 1;
-  for (std::size_t level = 1; chain::EntriesOf(level, size) > 0; ++level) {
-    const std::size_t count = chain::EntriesOf(level, size) % HistoryFiles::kTile;
+  for (std::size_t level = 1; chain::LevelSize(level, size) > 0; ++level) {
+    const std::size_t count = chain::LevelSize(level, size) % HistoryFiles::kTileSize;
     if (count == 0) {
       continue;
     }
-    const std::uint64_t first = chain::EntriesOf(level, size) - count;
-    const std::vector<Hash> theirs = levels(level, first, count);
-    if (theirs.size() < count) {
+    const std::uint64_t first = chain::LevelSize(level, size) - count;
+    const std::vector<Hash> expected = levels(level, first, count);
+    if (expected.size() < count) {
       return std::nullopt;
     }
-    if (files_.Read(level, first, count) != theirs) {
+    if (files_.Read(level, first, count) != expected) {
       return false;
     }
   }
   return true;
 }
 
-bool HistoryStore::Compare(const CheckpointFile* base) {
+bool HistoryStore::Validate(const CheckpointFile* base) {
   // No lock is needed: until the files are validated, only this thread changes them.
   const Slot size = files_.tree().size();
   // Only the base can confirm the parent hash of a dropped tile.
-  const std::optional<bool> like_base = base == nullptr ? true : EndsLike(*base);
-  if (!like_base) {
+  const std::optional<bool> matches_base = base == nullptr ? true : MatchesBase(*base);
+  if (!matches_base) {
     return false;
   }
-  bool same = *like_base && files_.EdgeFits(tiles_);
+  bool same = *matches_base && files_.TailMatches(tiles_);
   if (same && size > 0 && tiles_.Covers(size - 1)) {
-    const Slot first = size - HistoryFiles::kTile;
-    const Result<std::vector<Hash>> leaves = LeavesOf(first, size - 1);
+    const Slot first = size - HistoryFiles::kTileSize;
+    const Result<std::vector<Hash>> leaves = ReadLeaves(first, size - 1);
     if (!leaves.ok()) {
       return false;
     }
-    same = files_.Read(0, first, HistoryFiles::kTile) == leaves.value();
+    same = files_.Read(0, first, HistoryFiles::kTileSize) == leaves.value();
   }
-  for (std::uint64_t tile = 0, left = kTilesAtStart; same && left > 0 && files_.HasWritten(0, tile);
-       tile = tiles_.Next(0, tile + 1), --left) {
-    same = files_.FitsAbove(0, tile);
+  for (std::uint64_t tile = 0, left = kTilesCheckedAtStart;
+       same && left > 0 && files_.IsWritten(0, tile); tile = tiles_.NextKept(0, tile + 1), --left) {
+    same = files_.MatchesParent(0, tile);
   }
   if (same) {
     const std::lock_guard lock(mutex_);
-    compared_ = true;
+    is_validated_ = true;
     return true;
   }
-  say_("the history for proofs in " + path_ +
+  log_("the history for proofs in " + path_ +
        " is damaged, or belongs to another chain: it is rebuilt");
   Reopen(0);
   if (base != nullptr) {
-    copy_at_ = Clock::now() + kEvery;  // Avoids a busy loop if the disk corrupts every copy.
+    next_copy_at_ =
+        Clock::now() + kHistoryPollInterval;  // Avoids a busy loop if the disk corrupts every copy.
   }
   return false;
 }
 
 void HistoryStore::WriteTiles() {
-  std::vector<HistoryFiles::Piece> pieces;
+  std::vector<HistoryFiles::Chunk> chunks;
   {
     const std::lock_guard lock(mutex_);
-    if (!compared_) {
+    if (!is_validated_) {
       return;
     }
-    pieces = files_.Unwritten();
+    chunks = files_.UnwrittenChunks();
   }
-  for (const HistoryFiles::Piece& piece : pieces) {
-    if (const Status written = files_.Write(piece); !written.ok()) {
-      Complain("the history for proofs stays in memory: " + written.message());
+  for (const HistoryFiles::Chunk& chunk : chunks) {
+    if (const Status written = files_.Write(chunk); !written.ok()) {
+      LogError("the history for proofs stays in memory: " + written.message());
       return;
     }
     const std::lock_guard lock(mutex_);
-    files_.Forget(piece);
+    files_.MarkWritten(chunk);
   }
 }
 
 void HistoryStore::FreeDroppedTiles() {
   // A start uses the ledger's base and needs its tiles, so wait until the ledger has moved too.
-  if (!compared_ || freed_ == followed_ || ledger_->base() < followed_) {
+  if (!is_validated_ || freed_base_ == adopted_base_ || ledger_->base() < adopted_base_) {
     return;
   }
-  freed_ = followed_;
+  freed_base_ = adopted_base_;
   if (const Status freed = files_.KeepOnly(tiles_); !freed.ok()) {
-    Complain("the dropped hashes of the history keep their space: " + freed.message());
+    LogError("the dropped hashes of the history keep their space: " + freed.message());
   }
 }
 
-void HistoryStore::CheckTiles() {
+void HistoryStore::ScrubTiles() {
   std::unique_lock lock(mutex_);
-  const std::optional<Slot> sound = files_.sound();
+  const std::optional<Slot> valid_blocks = files_.valid_blocks();
   lock.unlock();
-  if (!compared_) {
+  if (!is_validated_) {
     return;
   }
-  if (sound) {
-    return MakeAgain(*sound);
+  if (valid_blocks) {
+    return RebuildFrom(*valid_blocks);
   }
-  for (int i = 0; i < kTilesAStep; ++i) {
+  for (int i = 0; i < kTilesPerScrub; ++i) {
     // No lock is needed: only this thread changes which tiles are written and kept.
-    tile_ = tiles_.Next(level_, tile_);
-    if (!files_.HasWritten(level_, tile_)) {
-      level_ = tile_ == 0 ? 0 : level_ + 1;
-      tile_ = 0;
+    scrub_tile_ = tiles_.NextKept(scrub_level_, scrub_tile_);
+    if (!files_.IsWritten(scrub_level_, scrub_tile_)) {
+      scrub_level_ = scrub_tile_ == 0 ? 0 : scrub_level_ + 1;
+      scrub_tile_ = 0;
       return;
     }
-    if (files_.FitsAbove(level_, tile_)) {
-      ++tile_;
+    if (files_.MatchesParent(scrub_level_, scrub_tile_)) {
+      ++scrub_tile_;
       continue;
     }
-    return MakeAgain(tile_ << (chain::kLevelBits * (level_ + 1)));
+    return RebuildFrom(scrub_tile_ << (chain::kLevelBits * (scrub_level_ + 1)));
   }
 }
 
-void HistoryStore::MakeAgain(Slot sound) {
-  say_("the history for proofs in " + path_ + " is damaged after block " + std::to_string(sound) +
-       ": it is rebuilt from there");
-  Reopen(sound);
+void HistoryStore::RebuildFrom(Slot valid_blocks) {
+  log_("the history for proofs in " + path_ + " is damaged after block " +
+       std::to_string(valid_blocks) + ": it is rebuilt from there");
+  Reopen(valid_blocks);
 }
 
-void HistoryStore::Reopen(Slot most) {
-  Result<HistoryFiles> reopened = HistoryFiles::Open(path_, most);
+void HistoryStore::Reopen(Slot max_size) {
+  Result<HistoryFiles> reopened = HistoryFiles::Open(path_, max_size);
   if (reopened.ok()) {
     const std::lock_guard lock(mutex_);
     files_ = std::move(reopened).value();
-    compared_ = false;  // Open trusts the content of the files.
-    behind_ = true;
+    is_validated_ = false;  // Open trusts the content of the files.
+    is_behind_ = true;
   }
 }
 
-void HistoryStore::Complain(const std::string& sentence) {
-  if (std::exchange(trouble_, sentence) != sentence) {
-    say_(sentence);
+void HistoryStore::LogError(const std::string& message) {
+  if (std::exchange(last_error_, message) != message) {
+    log_(message);
   }
 }
 
-void HistoryStore::SayProgress(const Progress& progress) {
+void HistoryStore::LogProgress(const Progress& progress) {
   const Clock::time_point now = Clock::now();
-  if (progress.whole()) {
-    if (std::exchange(told_, false)) {
-      say_("the history for proofs covers all " + std::to_string(progress.all) + " blocks");
+  if (progress.is_complete()) {
+    if (std::exchange(has_logged_progress_, false)) {
+      log_("the history for proofs covers all " + std::to_string(progress.total) + " blocks");
     }
-    said_at_ = now;
-  } else if (now - said_at_ >= kSayEvery) {
-    said_at_ = now;
-    told_ = true;
-    say_("builds the history for proofs from its chain: " + std::to_string(progress.size) + " of " +
-         std::to_string(progress.all) + " blocks");
+    progress_logged_at_ = now;
+  } else if (now - progress_logged_at_ >= kHistoryLogInterval) {
+    progress_logged_at_ = now;
+    has_logged_progress_ = true;
+    log_("builds the history for proofs from its chain: " + std::to_string(progress.size) + " of " +
+         std::to_string(progress.total) + " blocks");
   }
 }
 

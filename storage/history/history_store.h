@@ -37,12 +37,13 @@ class CheckpointFile;
 class HistoryStore {
  public:
   /// Receives log messages, on the background thread.
-  using Say = std::function<void(const std::string&)>;
+  using LogCallback = std::function<void(const std::string&)>;
 
   /// Opens `directory`/history. The blocks up to `decided` must be decided and on disk, and
   /// `ledger` must outlive the store. `base` may be null. Returns kOther after an I/O error.
   static Result<std::unique_ptr<HistoryStore>> Open(const std::string& directory,
-                                                    const Ledger* ledger, Slot decided, Say say,
+                                                    const Ledger* ledger, Slot decided,
+                                                    LogCallback log,
                                                     std::shared_ptr<const BaseFile> base = nullptr);
   ~HistoryStore();
   HistoryStore(const HistoryStore&) = delete;
@@ -52,87 +53,87 @@ class HistoryStore {
   void Add(Slot slot, const Hash& block);
 
   struct Progress {
-    Slot size = 0;  ///< The number of blocks, from block 0 on, that the tree covers.
-    Slot all = 0;   ///< The number of decided blocks.
-    [[nodiscard]] bool whole() const { return size == all; }
+    Slot size = 0;   ///< The number of blocks, from block 0 on, that the tree covers.
+    Slot total = 0;  ///< The number of decided blocks.
+    [[nodiscard]] bool is_complete() const { return size == total; }
   };
   [[nodiscard]] Progress progress() const;
   /// Returns the root of the first `size` blocks, or nothing if the tree does not cover them yet.
   [[nodiscard]] std::optional<Hash> RootAt(Slot size) const;
   /// Returns a reader for proofs (core/chain/merkle_path.h). It yields nothing for hashes that are
   /// not yet covered, dropped or damaged. The background thread rebuilds damaged hashes.
-  [[nodiscard]] chain::SubtreeRoot Subtrees() const;
+  [[nodiscard]] chain::SubtreeRootFn SubtreeReader() const;
   /// Like Subtrees, but reads the entries of a level, for a checkpoint. Usable on any thread.
-  [[nodiscard]] chain::ReadLevel Levels() const;
+  [[nodiscard]] chain::LevelReader LevelReader() const;
   /// Returns the tiles that are not dropped. The result reflects a new base within a second.
-  [[nodiscard]] chain::KeptTiles tiles() const;
+  [[nodiscard]] chain::KeptTiles kept_tiles() const;
 
   /// Durably stores the signed note of a head of `size` blocks.
   [[nodiscard]] Status KeepHead(Slot size, const std::string& note) const;
   /// Returns the notes of all kept heads, ordered by size.
   [[nodiscard]] Result<std::vector<std::string>> KeptHeads() const;
   /// Returns the sizes of the kept heads, ascending, from their file names.
-  [[nodiscard]] Result<std::vector<Slot>> KeptSizes() const;
+  [[nodiscard]] Result<std::vector<Slot>> KeptHeadSizes() const;
   /// Returns the note of the kept head of that size.
   [[nodiscard]] Result<std::string> ReadHead(Slot size) const;
   /// Durably deletes the kept head of that size.
   [[nodiscard]] Status DeleteHead(Slot size) const;
 
  private:
-  HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided, Say say,
-               std::shared_ptr<const BaseFile> base);
-  /// Implements chain::ReadLevel. Requires: mutex_ is held, and the tree covers the entries.
+  HistoryStore(std::string path, HistoryFiles files, const Ledger* ledger, Slot decided,
+               LogCallback log, std::shared_ptr<const BaseFile> base);
+  /// Implements chain::LevelReader. Requires: mutex_ is held, and the tree covers the entries.
   [[nodiscard]] std::vector<Hash> ReadKept(std::size_t level, std::uint64_t first,
                                            std::size_t count) const;
   void Run();
   /// Adopts the base's set of kept tiles, and copies its hashes if the tree lacks a complete tile.
-  [[nodiscard]] Status Follow(const CheckpointFile& base);
+  [[nodiscard]] Status AdoptBase(const CheckpointFile& base);
   /// Replaces the files with the tiles of the base.
   [[nodiscard]] Status CopyTiles(const CheckpointFile& base);
   /// Returns the leaf hashes of the blocks first..last, which must be in one tile.
-  [[nodiscard]] Result<std::vector<Hash>> LeavesOf(Slot first, Slot last) const;
+  [[nodiscard]] Result<std::vector<Hash>> ReadLeaves(Slot first, Slot last) const;
   /// Adds up to one tile of missing hashes. Returns true if it should be called again at once.
   bool CatchUp();
   /// Checks the files against the ledger and `base` (may be null), and empties them if they are
   /// damaged or of another chain. Returns false if the tree is not usable yet.
-  bool Compare(const CheckpointFile* base);
+  bool Validate(const CheckpointFile* base);
   /// Compares the ends of the upper levels with the base's. Returns nothing after a read error.
-  [[nodiscard]] std::optional<bool> EndsLike(const CheckpointFile& base) const;
+  [[nodiscard]] std::optional<bool> MatchesBase(const CheckpointFile& base) const;
   void WriteTiles();
   void FreeDroppedTiles();
   /// Checks the next few written tiles against their parents, and starts a rebuild after damage.
-  void CheckTiles();
+  void ScrubTiles();
   /// Logs the damage, and truncates the files to `valid_blocks`.
-  void MakeAgain(Slot sound);
+  void RebuildFrom(Slot valid_blocks);
   /// Truncates the files to at most `max_size` blocks. The next step validates the rest.
-  void Reopen(Slot most);
-  void SayProgress(const Progress& progress);
+  void Reopen(Slot max_size);
+  void LogProgress(const Progress& progress);
   /// Logs the message unless it repeats the previous error.
-  void Complain(const std::string& sentence);
+  void LogError(const std::string& message);
   /// Waits until `time` has passed or there is work. Returns false if the thread must stop.
-  bool Pause(std::chrono::steady_clock::duration time);
+  bool WaitForWork(std::chrono::steady_clock::duration time);
 
   const std::string path_;
   const Ledger* const ledger_;
-  const Say say_;
+  const LogCallback log_;
   const std::shared_ptr<const BaseFile> base_;
   mutable std::mutex mutex_;  // Guards the members down to stopping_.
   std::condition_variable changed_;
   HistoryFiles files_;
   chain::KeptTiles tiles_;
-  Slot all_;
-  bool compared_ = false;  // The files belong to this chain.
-  bool behind_ = false;    // The background thread has blocks to add.
-  bool leave_ = false;
+  Slot total_;
+  bool is_validated_ = false;  // The files belong to this chain.
+  bool is_behind_ = false;     // The background thread has blocks to add.
+  bool stopping_ = false;
   // Only the background thread uses the members below.
-  Slot followed_ = 0;                              // The base from which tiles_ was read.
-  Slot freed_ = 0;                                 // The base whose dropped tiles are holes.
-  std::chrono::steady_clock::time_point copy_at_;  // The earliest time to copy the base.
-  std::size_t level_ = 0;                          // ScrubTiles continues here.
-  std::uint64_t tile_ = 0;
-  std::optional<std::string> trouble_;
-  std::chrono::steady_clock::time_point said_at_;
-  bool told_ = false;
+  Slot adopted_base_ = 0;                               // The base from which tiles_ was read.
+  Slot freed_base_ = 0;                                 // The base whose dropped tiles are holes.
+  std::chrono::steady_clock::time_point next_copy_at_;  // The earliest time to copy the base.
+  std::size_t scrub_level_ = 0;                         // ScrubTiles continues here.
+  std::uint64_t scrub_tile_ = 0;
+  std::optional<std::string> last_error_;
+  std::chrono::steady_clock::time_point progress_logged_at_;
+  bool has_logged_progress_ = false;
   std::thread thread_;
 };
 

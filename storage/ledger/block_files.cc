@@ -10,7 +10,7 @@
 
 namespace cairn::storage {
 
-std::optional<BlockLocation> LocationIn(std::string_view record) {
+std::optional<BlockLocation> DecodeBlockLocation(std::string_view record) {
   Reader r(record);
   if (r.U8() != kLocationVersion) {
     return std::nullopt;
@@ -21,21 +21,21 @@ std::optional<BlockLocation> LocationIn(std::string_view record) {
                                                                : std::nullopt;
 }
 
-std::size_t BlockBytesOf(std::string_view record) {
-  const std::optional<BlockLocation> location = LocationIn(record);
+std::size_t EncodedBlockSize(std::string_view record) {
+  const std::optional<BlockLocation> location = DecodeBlockLocation(record);
   return location ? location->length : record.size();
 }
 
-std::string BlockFilePath(const std::string& ledger, std::uint32_t file) {
+std::string BlockFilePath(const std::string& ledger_dir, std::uint32_t file) {
   constexpr std::size_t kDigits = 6;
   std::string name = std::to_string(file);
   name.insert(0, kDigits - std::min(kDigits, name.size()), '0');
-  return ledger + "/" + name.append(kBlockFileEnding);
+  return ledger_dir + "/" + name.append(kBlockFileSuffix);
 }
 
-rocksdb::Status ReadFromBlockFile(rocksdb::Env* env, const std::string& ledger,
+rocksdb::Status ReadFromBlockFile(rocksdb::Env* env, const std::string& ledger_dir,
                                   const BlockLocation& location, std::string* encoded) {
-  const std::string path = BlockFilePath(ledger, location.file);
+  const std::string path = BlockFilePath(ledger_dir, location.file);
   std::unique_ptr<rocksdb::RandomAccessFile> file;
   rocksdb::Status status = env->NewRandomAccessFile(path, &file, rocksdb::EnvOptions());
   std::string buffer(location.length, '\0');

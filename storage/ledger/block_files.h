@@ -17,7 +17,7 @@
 
 namespace cairn::storage {
 
-inline constexpr std::string_view kBlockFileEnding = ".blocks";
+inline constexpr std::string_view kBlockFileSuffix = ".blocks";
 
 struct BlockLocation {
   std::uint32_t file = 0;
@@ -25,13 +25,13 @@ struct BlockLocation {
   std::uint32_t length = 0;
 };
 /// Returns the location in a block's record, or nullopt if the record is not a valid location.
-[[nodiscard]] std::optional<BlockLocation> LocationIn(std::string_view record);
+[[nodiscard]] std::optional<BlockLocation> DecodeBlockLocation(std::string_view record);
 /// Returns the size of the encoded block, whether the record holds the block or its location.
-[[nodiscard]] std::size_t BlockBytesOf(std::string_view record);
+[[nodiscard]] std::size_t EncodedBlockSize(std::string_view record);
 
-[[nodiscard]] std::string BlockFilePath(const std::string& ledger, std::uint32_t file);
+[[nodiscard]] std::string BlockFilePath(const std::string& ledger_dir, std::uint32_t file);
 /// Reads the encoded block without verifying it. Returns Corruption if the file is too short.
-[[nodiscard]] rocksdb::Status ReadFromBlockFile(rocksdb::Env* env, const std::string& ledger,
+[[nodiscard]] rocksdb::Status ReadFromBlockFile(rocksdb::Env* env, const std::string& ledger_dir,
                                                 const BlockLocation& location,
                                                 std::string* encoded);
 

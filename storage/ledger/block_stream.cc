@@ -9,13 +9,13 @@ namespace cairn::storage {
 namespace {
 
 // Decoding and hashing a block costs about twice as much as applying it.
-constexpr std::size_t kThreads = 2;
-constexpr Slot kPartBlocks = 128;
-constexpr std::size_t kPartBytes = std::size_t{2} << 20;
+constexpr std::size_t kReaderThreads = 2;
+constexpr Slot kBlocksPerSegment = 128;
+constexpr std::size_t kStreamBatchBytes = std::size_t{2} << 20;
 // Enough to keep the threads busy while the consumer is descheduled.
-constexpr std::size_t kMostBytes = std::size_t{8} << 20;
+constexpr std::size_t kMaxReadaheadBytes = std::size_t{8} << 20;
 
-std::size_t BytesOf(const Result<std::vector<BlockPtr>>& blocks) {
+std::size_t TotalEncodedBytes(const Result<std::vector<BlockPtr>>& blocks) {
   std::size_t bytes = 0;
   if (blocks.ok()) {
     for (const BlockPtr& block : blocks.value()) {
@@ -28,10 +28,10 @@ std::size_t BytesOf(const Result<std::vector<BlockPtr>>& blocks) {
 }  // namespace
 
 BlockStream::BlockStream(const storage::Ledger* ledger, Slot from, Slot to)
-    : ledger_(ledger), to_(to), unclaimed_(from) {
-  const std::size_t parts = from > to ? 0 : (to - from) / kPartBlocks + 1;
-  for (std::size_t i = 0; i < std::min(kThreads, parts); ++i) {
-    threads_.emplace_back([this] { Work(); });
+    : ledger_(ledger), to_(to), first_unclaimed_(from) {
+  const std::size_t segments = from > to ? 0 : (to - from) / kBlocksPerSegment + 1;
+  for (std::size_t i = 0; i < std::min(kReaderThreads, segments); ++i) {
+    threads_.emplace_back([this] { RunReader(); });
   }
 }
 
@@ -56,73 +56,73 @@ Result<std::vector<BlockPtr>> BlockStream::Next(std::vector<BlockPtr> used) {
   while (true) {
     // An idle thread always claims the next segment, so this wait ends.
     changed_.wait(lock, [this] {
-      return parts_.empty()
-                 ? unclaimed_ > to_
-                 : parts_.begin()->second.whole || !parts_.begin()->second.pieces.empty();
+      return segments_.empty()
+                 ? first_unclaimed_ > to_
+                 : segments_.begin()->second.complete || !segments_.begin()->second.batches.empty();
     });
-    if (parts_.empty()) {
+    if (segments_.empty()) {
       return std::vector<BlockPtr>();
     }
-    Part& front = parts_.begin()->second;
-    if (front.pieces.empty()) {
-      parts_.erase(parts_.begin());
+    Segment& front = segments_.begin()->second;
+    if (front.batches.empty()) {
+      segments_.erase(segments_.begin());
       changed_.notify_all();
       continue;
     }
-    Piece piece = std::move(front.pieces.front());
-    front.pieces.pop_front();
-    bytes_ -= piece.bytes;
+    Batch batch = std::move(front.batches.front());
+    front.batches.pop_front();
+    buffered_bytes_ -= batch.bytes;
     changed_.notify_all();
-    return std::move(piece.blocks);
+    return std::move(batch.blocks);
   }
 }
 
-void BlockStream::Work() {
+void BlockStream::RunReader() {
   Spares spares;
-  while (const std::optional<Slot> first = Claim(&spares)) {
-    ReadPart(*first, &spares);
+  while (const std::optional<Slot> first = ClaimSegment(&spares)) {
+    ReadSegment(*first, &spares);
   }
 }
 
-std::optional<Slot> BlockStream::Claim(Spares* spares) {
+std::optional<Slot> BlockStream::ClaimSegment(Spares* spares) {
   const std::lock_guard<std::mutex> lock(mutex_);
-  if (stop_ || unclaimed_ > to_) {
+  if (stop_ || first_unclaimed_ > to_) {
     return std::nullopt;
   }
-  const Slot first = unclaimed_;
-  const Slot last = std::min(to_, first + kPartBlocks - 1);
-  parts_[first].last = last;
-  unclaimed_ = last + 1;
-  while (spares->size() < kPartBlocks && !spares_.empty()) {
+  const Slot first = first_unclaimed_;
+  const Slot last = std::min(to_, first + kBlocksPerSegment - 1);
+  segments_[first].last = last;
+  first_unclaimed_ = last + 1;
+  while (spares->size() < kBlocksPerSegment && !spares_.empty()) {
     spares->push_back(std::move(spares_.back()));
     spares_.pop_back();
   }
   return first;
 }
 
-void BlockStream::ReadPart(Slot first, Spares* spares) {
-  const Slot last = std::min(to_, first + kPartBlocks - 1);
+void BlockStream::ReadSegment(Slot first, Spares* spares) {
+  const Slot last = std::min(to_, first + kBlocksPerSegment - 1);
   for (Slot slot = first; slot <= last;) {
-    Piece piece{ledger_->ReadRange(slot, last, kPartBlocks, kPartBytes, spares), 0};
-    piece.bytes = BytesOf(piece.blocks);
-    const bool ok = piece.blocks.ok();
-    slot = ok ? piece.blocks->back()->slot() + 1 : last + 1;
-    if (!Add(first, std::move(piece), slot > last)) {
+    Batch batch{ledger_->ReadRange(slot, last, kBlocksPerSegment, kStreamBatchBytes, spares), 0};
+    batch.bytes = TotalEncodedBytes(batch.blocks);
+    const bool ok = batch.blocks.ok();
+    slot = ok ? batch.blocks->back()->slot() + 1 : last + 1;
+    if (!AddBatch(first, std::move(batch), slot > last)) {
       return;
     }
   }
 }
 
-bool BlockStream::Add(Slot first, Piece piece, bool whole) {
+bool BlockStream::AddBatch(Slot first, Batch batch, bool complete) {
   std::unique_lock<std::mutex> lock(mutex_);
-  Part& part = parts_.at(first);
+  Segment& segment = segments_.at(first);
   changed_.wait(lock, [&] {
-    const bool awaited = parts_.begin()->first == first && part.pieces.empty();
-    return stop_ || awaited || bytes_ < kMostBytes;
+    const bool awaited = segments_.begin()->first == first && segment.batches.empty();
+    return stop_ || awaited || buffered_bytes_ < kMaxReadaheadBytes;
   });
-  bytes_ += piece.bytes;
-  part.pieces.push_back(std::move(piece));
-  part.whole = whole;
+  buffered_bytes_ += batch.bytes;
+  segment.batches.push_back(std::move(batch));
+  segment.complete = complete;
   changed_.notify_all();
   return !stop_;
 }

@@ -39,32 +39,32 @@ class BlockStream {
  private:
   using Spares = std::vector<std::shared_ptr<Block>>;
 
-  struct Piece {
+  struct Batch {
     Result<std::vector<BlockPtr>> blocks;
     std::size_t bytes = 0;
   };
-  struct Part {
+  struct Segment {
     Slot last = 0;
-    std::deque<Piece> pieces;
-    bool whole = false;  // No more batches will be added.
+    std::deque<Batch> batches;
+    bool complete = false;  // No more batches will be added.
   };
 
-  void Work();
+  void RunReader();
   /// Claims the next segment for the calling thread, and refills `spares`. Returns the segment's
   /// first slot, or nullopt if none is left.
-  std::optional<Slot> Claim(Spares* spares);
-  void ReadPart(Slot first, Spares* spares);
+  std::optional<Slot> ClaimSegment(Spares* spares);
+  void ReadSegment(Slot first, Spares* spares);
   /// Waits until the batch may be added. Returns false if the stream is stopping.
-  bool Add(Slot first, Piece piece, bool whole);
+  bool AddBatch(Slot first, Batch batch, bool complete);
 
   const storage::Ledger* ledger_;
   const Slot to_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::map<Slot, Part> parts_;  // Claimed but not consumed, by first slot.
-  std::size_t bytes_ = 0;
+  std::map<Slot, Segment> segments_;  // Claimed but not consumed, by first slot.
+  std::size_t buffered_bytes_ = 0;
   Spares spares_;
-  Slot unclaimed_;
+  Slot first_unclaimed_;
   bool stop_ = false;
   std::vector<std::thread> threads_;
 };

@@ -93,7 +93,7 @@ Status Ledger::Impl::BlockFailure(Slot slot, const rocksdb::Status& status) cons
 
 Result<BlockPtr> Ledger::Impl::Decode(Slot slot, std::string_view bytes,
                                       std::shared_ptr<Block> spare) const {
-  const std::optional<BlockLocation> location = LocationIn(bytes);
+  const std::optional<BlockLocation> location = DecodeBlockLocation(bytes);
   if (!location) {
     Result<BlockPtr> block = DecodeBlockRecord(bytes, slot, std::move(spare));
     return block.ok() ? block : Damaged(slot, block.status().message());
@@ -198,7 +198,7 @@ Result<std::vector<BlockPtr>> Ledger::ReadRange(Slot from, Slot to, std::size_t 
     if (!at->Valid() || at->key() != BlockKey(slot) || HoleAt(impl_->holes, slot) != nullptr) {
       break;
     }
-    bytes += BlockBytesOf(at->value().ToStringView());
+    bytes += EncodedBlockSize(at->value().ToStringView());
     if (!blocks.empty() && bytes > max_bytes) {
       break;
     }
@@ -278,7 +278,7 @@ Result<std::vector<BlockPtr>> Ledger::ReadUpperEnd(Slot from, Slot to, std::size
 Result<std::string> Ledger::ReadUnverified(Slot slot) const {
   std::string record;
   rocksdb::Status status = impl_->db->Get({}, BlockKey(slot), &record);
-  if (status.ok() && (record.empty() || LocationIn(record))) {
+  if (status.ok() && (record.empty() || DecodeBlockLocation(record))) {
     status = rocksdb::Status::Corruption("its record does not contain the block");
   }
   if (impl_->Pruned(slot)) {  // After the read: the base may move meanwhile.
@@ -370,7 +370,7 @@ Ledger::Checked Ledger::Impl::CheckRange(Slot first, Slot last,
                                   ", but the chain expects " + expected->Hex()));
     } else {
       checked.blocks += 1;
-      checked.bytes += BlockBytesOf(bytes);
+      checked.bytes += EncodedBlockSize(bytes);
       expected = block.value()->header.parent;
     }
     if (slot == first) {

@@ -31,28 +31,28 @@ bool Ledger::Impl::CheckNewBase(const replica::LedgerWrite& write, const Block& 
   CAIRN_CHECK(slot <= write.head.decided && write.head.decided <= write.head.tip,
               "a base is decided");
   // Returns null if the ledger has no readable block at the slot.
-  const auto stored = [this](Slot at) -> BlockPtr {
-    if (at > record.head.tip || HoleAt(holes, at) != nullptr) {
+  const auto read_stored = [this](Slot wanted_slot) -> BlockPtr {
+    if (wanted_slot > record.head.tip || HoleAt(holes, wanted_slot) != nullptr) {
       return nullptr;
     }
-    const Result<BlockPtr> read = ReadBlock(at);
+    const Result<BlockPtr> read = ReadBlock(wanted_slot);
     return read.ok() ? read.value() : nullptr;
   };
-  BlockPtr own;
+  BlockPtr stored_block;
   if (slot <= record.head.decided) {
-    own = stored(slot);
+    stored_block = read_stored(slot);
     const replica::Hole* hole = HoleAt(holes, slot);
-    CAIRN_CHECK((own == nullptr || own->hash == block.hash) &&
+    CAIRN_CHECK((stored_block == nullptr || stored_block->hash == block.hash) &&
                     (hole == nullptr || hole->last != slot || hole->hash == block.hash),
                 "R5: a decided block never changes");
   }
   if (write.head.tip > slot) {
     const auto written = std::ranges::find(write.blocks, slot + 1, &Block::slot);
-    const BlockPtr above = written == write.blocks.end() ? stored(slot + 1) : *written;
-    CAIRN_CHECK(above == nullptr || above->header.parent == block.hash,
+    const BlockPtr next_block = written == write.blocks.end() ? read_stored(slot + 1) : *written;
+    CAIRN_CHECK(next_block == nullptr || next_block->header.parent == block.hash,
                 "the blocks above a base stand on it");
   }
-  return own != nullptr;
+  return stored_block != nullptr;
 }
 
 void Ledger::Impl::Reclaim() {
@@ -60,7 +60,7 @@ void Ledger::Impl::Reclaim() {
     reclaimer = std::make_unique<Reclaimer>(
         db.get(), [this](const rocksdb::Status& status) { return Reclaimed(status); });
   }
-  reclaimer->Begin(record.lifecycle.base);
+  reclaimer->Schedule(record.lifecycle.base);
 }
 
 Status Ledger::Impl::Reclaimed(const rocksdb::Status& status) {

@@ -11,12 +11,12 @@
 namespace cairn::storage {
 namespace {
 
-constexpr const char* kStop =
+constexpr const char* kCommitStopNotice =
     "What was being committed may or may not be on the disk, so this process stops before it "
     "answers anybody (the other nodes continue). ";
-constexpr const char* kCheckDisk =
+constexpr const char* kCheckDiskAdvice =
     "Check the disk (space, permissions, errors in the kernel log) and start the node again.";
-constexpr const char* kSalvageNext =
+constexpr const char* kSalvageAdvice =
     "The ledger is damaged: start the node again, and it salvages what can be read.";
 
 void CheckBatch(const rocksdb::Status& status) {
@@ -50,7 +50,7 @@ void CheckWrite(const HeadRecord& record, const replica::LedgerWrite& write) {
 }
 
 /// Updates the hole at `index` after `block`, its highest missing block, has been written.
-void Shrink(std::vector<replica::Hole>* holes, std::size_t index, const Block& block) {
+void ShrinkHole(std::vector<replica::Hole>* holes, std::size_t index, const Block& block) {
   replica::Hole& hole = (*holes)[index];
   hole.last = block.slot() - 1;
   hole.hash = block.header.parent;
@@ -60,19 +60,19 @@ void Shrink(std::vector<replica::Hole>* holes, std::size_t index, const Block& b
 }
 
 /// Marks the slot below `block` as missing, because its stored block is not the parent of `block`.
-void Deepen(std::vector<replica::Hole>* holes, const Block& block) {
-  const replica::Hole more = {block.slot() - 1, block.slot() - 1, block.header.parent};
-  const auto after = std::ranges::upper_bound(*holes, more.first, {}, &replica::Hole::first);
-  if (after != holes->begin() && std::prev(after)->last + 1 == more.first) {
-    std::prev(after)->last = more.last;
-    std::prev(after)->hash = more.hash;
+void AddHoleBelow(std::vector<replica::Hole>* holes, const Block& block) {
+  const replica::Hole added = {block.slot() - 1, block.slot() - 1, block.header.parent};
+  const auto after = std::ranges::upper_bound(*holes, added.first, {}, &replica::Hole::first);
+  if (after != holes->begin() && std::prev(after)->last + 1 == added.first) {
+    std::prev(after)->last = added.last;
+    std::prev(after)->hash = added.hash;
   } else {
-    holes->insert(after, more);
+    holes->insert(after, added);
   }
 }
 
 /// Keeps only the parts of the holes that lie above a new base.
-void StrikeOut(std::vector<replica::Hole>* holes, Slot base, Slot tip) {
+void TrimHolesToBase(std::vector<replica::Hole>* holes, Slot base, Slot tip) {
   std::erase_if(
       *holes, [base, tip](const replica::Hole& hole) { return hole.last <= base || tip == base; });
   if (!holes->empty()) {
@@ -93,25 +93,25 @@ void Ledger::Impl::PutBlock(rocksdb::WriteBatch* batch, const Block& block) {
 }
 
 Ledger::Impl::~Impl() {
-  committer.Await();
+  committer.WaitIdle();
   reclaimer.reset();
   // RocksDB aborts when a database is closed after an I/O error. All commits are durable already.
   if (db != nullptr && (refusals->any() || HasBackgroundError(db->GetDBOptions()))) {
     LeaveOpen(std::move(db), std::move(env));
   }
-  refusals->StopAtWrites("could not close " + path + ": ");
+  refusals->ExitOnWriteError("could not close " + path + ": ");
 }
 
 void Ledger::Impl::Stop(const std::string& what, bool damage) const {
-  std::string text = what + " " + kStop;
+  std::string text = what + " " + kCommitStopNotice;
   if (damage) {
     const Status marked = MarkForSalvage(directory, what);
     if (marked.ok() && on_damage) {
       on_damage(Status::Integrity(what));
     }
-    text += marked.ok() ? kSalvageNext : marked.message();
+    text += marked.ok() ? kSalvageAdvice : marked.message();
   } else {
-    text += kCheckDisk;
+    text += kCheckDiskAdvice;
   }
   StopNow(Status::Other(std::move(text)));
 }
@@ -141,12 +141,12 @@ void Ledger::Impl::SyncOrStop(rocksdb::WriteBatch* batch, const HeadRecord& next
   }
   // A new lifecycle is written to both records of the guard, so that neither lets an older release
   // start. One write is enough if only an existing base has advanced.
-  Lifecycle risen = record.lifecycle;
-  if (risen.base > 0) {
-    risen.base = next.lifecycle.base;
-    risen.digest = next.lifecycle.digest;
+  Lifecycle with_new_base = record.lifecycle;
+  if (with_new_base.base > 0) {
+    with_new_base.base = next.lifecycle.base;
+    with_new_base.digest = next.lifecycle.digest;
   }
-  for (int left = next.lifecycle != risen ? 2 : 1; left > 0; --left) {
+  for (int writes_left = next.lifecycle != with_new_base ? 2 : 1; writes_left > 0; --writes_left) {
     const Status status =
         guard->Write({next.commits, next.head, next}, sync_guard || new_lifecycle);
     if (!status.ok()) {
@@ -183,32 +183,32 @@ BlockPtr Ledger::Impl::PutRepaired(rocksdb::WriteBatch* batch, const replica::Le
   const Slot lowest = write.base ? write.base->block->slot() : record.lifecycle.base;
   std::vector<BlockPtr> repaired = write.repaired;
   std::ranges::sort(repaired, std::ranges::greater(), &Block::slot);
-  for (const BlockPtr& put : repaired) {
-    BlockPtr block = put;
+  for (const BlockPtr& fetched : repaired) {
+    BlockPtr block = fetched;
     while (const replica::Hole* hole = HoleAt(*left, block->slot())) {
       CAIRN_CHECK(hole->last == block->slot() && hole->hash == block->hash,
                   "a repaired block is the one that its hole names");
-      if (block == put) {
+      if (block == fetched) {
         PutBlock(batch, *block);
       }
       const bool closed = hole->first == hole->last;
-      Shrink(left, static_cast<std::size_t>(hole - left->data()), *block);
+      ShrinkHole(left, static_cast<std::size_t>(hole - left->data()), *block);
       if (block->slot() == lowest) {
         break;
       }
       // The block below may be missing, suspect or valid. Its hash decides.
-      const bool on_base = lowest > 0 && block->slot() == lowest + 1;
+      const bool parent_is_base = lowest > 0 && block->slot() == lowest + 1;
       const Result<BlockPtr> below =
-          on_base && write.base ? write.base->block : ReadBlock(block->slot() - 1);
-      const bool fits = below.ok() && below.value()->hash == block->header.parent;
-      if (closed && !fits) {
-        if (on_base && below.ok() && write.head.decided == lowest) {
+          parent_is_base && write.base ? write.base->block : ReadBlock(block->slot() - 1);
+      const bool parent_matches = below.ok() && below.value()->hash == block->header.parent;
+      if (closed && !parent_matches) {
+        if (parent_is_base && below.ok() && write.head.decided == lowest) {
           return below.value();
         }
         CAIRN_CHECK(block->slot() > 1, "block 1 stands on the genesis block");
-        Deepen(left, *block);
+        AddHoleBelow(left, *block);
       }
-      if (closed || !fits) {
+      if (closed || !parent_matches) {
         break;
       }
       block = below.value();
@@ -224,7 +224,7 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
   HeadRecord next = record;
   rocksdb::WriteBatch& batch = kept_batch;
   batch.Clear();
-  std::vector<replica::Hole> left = holes;
+  std::vector<replica::Hole> remaining_holes = holes;
   if (write.base) {
     // A second copy would make the next table span all kept blocks, forcing a rewrite of them.
     if (const bool is_stored = CheckNewBase(write, *write.base->block); !is_stored) {
@@ -232,7 +232,7 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
     }
     next.lifecycle.base = write.base->block->slot();
     next.lifecycle.digest = write.base->digest;
-    StrikeOut(&left, next.lifecycle.base, write.head.tip);
+    TrimHolesToBase(&remaining_holes, next.lifecycle.base, write.head.tip);
   }
   next.head = write.head;
   next.tip_hash = TipHashAfter(write);
@@ -242,21 +242,22 @@ Ledger::Impl::Staged Ledger::Impl::Stage(const replica::LedgerWrite& write) {
       PutBlock(&batch, *block);
     }
   }
-  if (const BlockPtr base_block = PutRepaired(&batch, write, &left)) {
+  if (const BlockPtr base_block = PutRepaired(&batch, write, &remaining_holes)) {
     next.head.tip = base_block->slot();
     next.tip_hash = base_block->hash;
-    left.clear();
+    remaining_holes.clear();
   }
   next.commits += replica::CountsAsCommit(write, record.head) || next.head != record.head ? 1 : 0;
   for (Slot slot = next.head.tip + 1; slot <= std::max(record.head.tip, write.head.tip); ++slot) {
     CheckBatch(batch.Delete(BlockKey(slot)));
   }
   // The holes are written with every head, so that losing an older table does not hide them.
-  if (!left.empty() || !holes.empty()) {
-    CheckBatch(left.empty() ? batch.Delete(head_family(), ToSlice(HolesKey()))
-                            : batch.Put(head_family(), ToSlice(HolesKey()), EncodeHoles(left)));
+  if (!remaining_holes.empty() || !holes.empty()) {
+    CheckBatch(remaining_holes.empty()
+                   ? batch.Delete(head_family(), ToSlice(HolesKey()))
+                   : batch.Put(head_family(), ToSlice(HolesKey()), EncodeHoles(remaining_holes)));
   }
-  return {next, std::move(left)};
+  return {next, std::move(remaining_holes)};
 }
 
 void Ledger::Impl::Publish(Staged staged) {
@@ -309,7 +310,7 @@ void Ledger::BeginCommit(const replica::LedgerWrite& write, std::function<void()
 
 void Ledger::FinishCommit() {
   if (std::optional<Impl::Staged>& begun = impl_->begun) {
-    impl_->committer.Await();
+    impl_->committer.WaitIdle();
     impl_->Publish(std::move(*begun));
     begun.reset();
   }

@@ -15,28 +15,28 @@
 namespace cairn::storage {
 namespace {
 
-rocksdb::Options TableOptions(rocksdb::Env* env) {
+rocksdb::Options TableReaderOptions(rocksdb::Env* env) {
   rocksdb::Options options =
       BaseOptions({.write_buffer_bytes = 0, .block_cache_bytes = 0, .bloom_filter = false});
   options.env = env;
   return options;
 }
 
-rocksdb::ReadOptions ReadOnce() {
+rocksdb::ReadOptions UncachedReadOptions() {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   return options;
 }
 
 /// Calls back for each put of a batch, and ignores deletions.
-class Puts final : public rocksdb::WriteBatch::Handler {
+class PutVisitor final : public rocksdb::WriteBatch::Handler {
  public:
-  using Visit = std::function<void(std::string_view key, std::string_view value)>;
-  explicit Puts(Visit visit) : visit_(std::move(visit)) {}
+  using Callback = std::function<void(std::string_view key, std::string_view value)>;
+  explicit PutVisitor(Callback callback) : callback_(std::move(callback)) {}
 
   rocksdb::Status PutCF(std::uint32_t /*family*/, const rocksdb::Slice& key,
                         const rocksdb::Slice& value) override {
-    visit_(key.ToStringView(), value.ToStringView());
+    callback_(key.ToStringView(), value.ToStringView());
     return rocksdb::Status::OK();
   }
   rocksdb::Status DeleteCF(std::uint32_t /*family*/, const rocksdb::Slice& /*key*/) override {
@@ -45,37 +45,38 @@ class Puts final : public rocksdb::WriteBatch::Handler {
   void LogData(const rocksdb::Slice& /*blob*/) override {}
 
  private:
-  Visit visit_;
+  Callback callback_;
 };
 
-Status NotRead(const std::string& path, const std::string& refused) {
+Status IncompleteReadError(const std::string& path, const std::string& io_error) {
   return Status::Other("could not read all of " + path +
-                       ", of which nothing was changed: " + refused);
+                       ", of which nothing was changed: " + io_error);
 }
 
-std::optional<TableFacts> FactsOf(const std::string& path, rocksdb::Env* env) {
-  rocksdb::SstFileReader reader(TableOptions(env));
+std::optional<TableSummary> SummarizeTable(const std::string& path, rocksdb::Env* env) {
+  rocksdb::SstFileReader reader(TableReaderOptions(env));
   if (!reader.Open(path).ok()) {
     return std::nullopt;
   }
-  TableFacts facts;
-  const std::unique_ptr<rocksdb::Iterator> at(reader.NewIterator(ReadOnce()));
-  at->Seek(rocksdb::Slice(HeadKey().data(), HeadKey().size()));
-  if (at->Valid() && at->key().ToStringView() == HeadKey()) {
-    if (Result<HeadRecord> head = DecodeHead(at->value().ToStringView()); head.ok()) {
-      facts.head = head.value();
+  TableSummary summary;
+  const std::unique_ptr<rocksdb::Iterator> iter(reader.NewIterator(UncachedReadOptions()));
+  iter->Seek(rocksdb::Slice(HeadKey().data(), HeadKey().size()));
+  if (iter->Valid() && iter->key().ToStringView() == HeadKey()) {
+    if (Result<HeadRecord> head = DecodeHead(iter->value().ToStringView()); head.ok()) {
+      summary.head = head.value();
     }
   }
-  at->SeekToFirst();
+  iter->SeekToFirst();
   const std::optional<Slot> first =
-      at->Valid() ? SlotOfKey(at->key().ToStringView()) : std::nullopt;
-  at->SeekForPrev(BlockKey(std::numeric_limits<Slot>::max()));
-  const std::optional<Slot> last = at->Valid() ? SlotOfKey(at->key().ToStringView()) : std::nullopt;
+      iter->Valid() ? SlotOfKey(iter->key().ToStringView()) : std::nullopt;
+  iter->SeekForPrev(BlockKey(std::numeric_limits<Slot>::max()));
+  const std::optional<Slot> last =
+      iter->Valid() ? SlotOfKey(iter->key().ToStringView()) : std::nullopt;
   if (first && last) {
-    facts.first = *first;
-    facts.last = *last;
+    summary.first = *first;
+    summary.last = *last;
   }
-  return facts;
+  return summary;
 }
 
 }  // namespace
@@ -87,87 +88,90 @@ struct LedgerFragments::Table {
   Slot first = 0;
   Slot last = std::numeric_limits<Slot>::max();
   std::unique_ptr<rocksdb::SstFileReader> reader;
-  std::unique_ptr<rocksdb::Iterator> at;
-  std::string problem;
+  std::unique_ptr<rocksdb::Iterator> iter;
+  std::string open_error;
 
   bool Open() {
-    if (at != nullptr || !problem.empty()) {
-      return at != nullptr;
+    if (iter != nullptr || !open_error.empty()) {
+      return iter != nullptr;
     }
-    reader = std::make_unique<rocksdb::SstFileReader>(TableOptions(env));
+    reader = std::make_unique<rocksdb::SstFileReader>(TableReaderOptions(env));
     if (const rocksdb::Status status = reader->Open(path); !status.ok()) {
-      problem = status.ToString();
+      open_error = status.ToString();
       Close();
       return false;
     }
-    at.reset(reader->NewIterator(ReadOnce()));
+    iter.reset(reader->NewIterator(UncachedReadOptions()));
     return true;
   }
   void Close() {
-    at.reset();
+    iter.reset();
     reader.reset();
   }
-  void Note(const rocksdb::Status& status) {
-    if (!status.ok() && problem_of_read.empty()) {
-      problem_of_read = status.ToString();
+  void RecordReadError(const rocksdb::Status& status) {
+    if (!status.ok() && read_error.empty()) {
+      read_error = status.ToString();
     }
   }
   std::optional<std::string_view> Get(std::string_view key) {
-    at->Seek(rocksdb::Slice(key.data(), key.size()));
-    Note(at->status());
-    return at->Valid() && at->key().ToStringView() == key
-               ? std::optional(at->value().ToStringView())
+    iter->Seek(rocksdb::Slice(key.data(), key.size()));
+    RecordReadError(iter->status());
+    return iter->Valid() && iter->key().ToStringView() == key
+               ? std::optional(iter->value().ToStringView())
                : std::nullopt;
   }
   /// Like Get, but first tries one step back from the current position, which avoids a seek.
-  std::optional<std::string_view> Descend(Slot slot) {
+  std::optional<std::string_view> GetInReverseScan(Slot slot) {
     const std::string key = BlockKey(slot);
-    if (at->Valid() && at->key().compare(key) > 0) {
-      at->Prev();
+    if (iter->Valid() && iter->key().compare(key) > 0) {
+      iter->Prev();
     }
-    return at->Valid() && at->key() == key ? std::optional(at->value().ToStringView()) : Get(key);
+    return iter->Valid() && iter->key() == key ? std::optional(iter->value().ToStringView())
+                                               : Get(key);
   }
   /// Sets `first` and `last`. A bound that damage hides stays as wide as possible.
   void FindRange() {
-    at->SeekForPrev(BlockKey(std::numeric_limits<Slot>::max()));
-    Note(at->status());
-    if (at->Valid() && SlotOfKey(at->key().ToStringView())) {
-      last = *SlotOfKey(at->key().ToStringView());
-    } else if (at->status().ok()) {
+    iter->SeekForPrev(BlockKey(std::numeric_limits<Slot>::max()));
+    RecordReadError(iter->status());
+    if (iter->Valid() && SlotOfKey(iter->key().ToStringView())) {
+      last = *SlotOfKey(iter->key().ToStringView());
+    } else if (iter->status().ok()) {
       first = 1;
       last = 0;
       return;
     }
-    at->SeekToFirst();
-    Note(at->status());
-    if (at->Valid() && SlotOfKey(at->key().ToStringView())) {
-      first = *SlotOfKey(at->key().ToStringView());
+    iter->SeekToFirst();
+    RecordReadError(iter->status());
+    if (iter->Valid() && SlotOfKey(iter->key().ToStringView())) {
+      first = *SlotOfKey(iter->key().ToStringView());
     }
   }
 
-  std::string problem_of_read;
+  std::string read_error;
 };
 
-Result<std::optional<TableFacts>> ReadTableFacts(const std::string& path, rocksdb::Env* env) {
-  const auto refusals = std::make_shared<Refusals>();
-  const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(env, refusals);
-  const std::optional<TableFacts> facts = FactsOf(path, watched.get());
-  return refusals->first() ? Result<std::optional<TableFacts>>(NotRead(path, *refusals->first()))
-                           : Result<std::optional<TableFacts>>(facts);
+Result<std::optional<TableSummary>> ReadTableSummary(const std::string& path, rocksdb::Env* env) {
+  const auto io_errors = std::make_shared<IoErrors>();
+  const std::unique_ptr<rocksdb::Env> monitored_env = NewMonitoredEnv(env, io_errors);
+  const std::optional<TableSummary> summary = SummarizeTable(path, monitored_env.get());
+  return io_errors->first()
+             ? Result<std::optional<TableSummary>>(IncompleteReadError(path, *io_errors->first()))
+             : Result<std::optional<TableSummary>>(summary);
 }
 
-Status VerifyTables(const std::string& ledger) {
-  const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
+Status VerifyTables(const std::string& ledger_dir) {
+  const Result<std::vector<std::string>> tables = ListFiles(ledger_dir, ".sst");
   CAIRN_RETURN_IF_ERROR(tables.status());
-  const auto refusals = std::make_shared<Refusals>();
-  const std::unique_ptr<rocksdb::Env> watched = WatchedEnv(nullptr, refusals);
+  const auto io_errors = std::make_shared<IoErrors>();
+  const std::unique_ptr<rocksdb::Env> monitored_env = NewMonitoredEnv(nullptr, io_errors);
   for (const std::string& name : tables.value()) {
-    const std::string path = ledger + "/" + name;
-    rocksdb::SstFileReader reader(TableOptions(watched.get()));
-    const rocksdb::Status status =
-        reader.Open(path).ok() ? reader.VerifyChecksum(ReadOnce()) : rocksdb::Status::OK();
-    if (const auto refused = refusals->first()) {
-      return NotRead(path, *refused);
+    const std::string path = ledger_dir + "/" + name;
+    rocksdb::SstFileReader reader(TableReaderOptions(monitored_env.get()));
+    const rocksdb::Status status = reader.Open(path).ok()
+                                       ? reader.VerifyChecksum(UncachedReadOptions())
+                                       : rocksdb::Status::OK();
+    if (const auto io_error = io_errors->first()) {
+      return IncompleteReadError(path, *io_error);
     }
     if (!status.ok()) {
       return Status::Integrity("the table " + path + " is damaged: RocksDB says \"" +
@@ -186,15 +190,14 @@ void LedgerFragments::AddHead(std::string_view bytes) {
   if (head.ok()) {
     heads_.push_back(head.value());
   } else if (head.status().code() == Code::kUsage && bytes != MovedHeadMarker()) {
-    foreign_version_ = head.status();
+    version_error_ = head.status();
   }
 }
 
-Status LedgerFragments::CheckKnown() const {
-  return foreign_version_.ok()
+Status LedgerFragments::CheckVersionSupported() const {
+  return version_error_.ok()
              ? Status::Ok()
-             : Status::Usage("the ledger " + path_ +
-                             " is not usable: " + foreign_version_.message() +
+             : Status::Usage("the ledger " + path_ + " is not usable: " + version_error_.message() +
                              ". Start the program that wrote it, or name another directory.");
 }
 
@@ -203,25 +206,25 @@ void LedgerFragments::AddTable(const std::string& path) {
   table->path = path;
   table->env = env_.get();
   if (!table->Open()) {
-    damaged_.emplace(path, table->problem);
+    damaged_files_.emplace(path, table->open_error);
     head_hidden_ = true;
     return;
   }
   if (const auto head = table->Get(HeadKey())) {
     AddHead(*head);
   }
-  head_hidden_ = head_hidden_ || !table->problem_of_read.empty();
+  head_hidden_ = head_hidden_ || !table->read_error.empty();
   table->FindRange();
   table->Close();
-  if (!table->problem_of_read.empty()) {
-    damaged_.emplace(path, table->problem_of_read);
+  if (!table->read_error.empty()) {
+    damaged_files_.emplace(path, table->read_error);
   }
   tables_.push_back(std::move(table));
 }
 
-Status LedgerFragments::Refused() const {
-  const auto refused = refusals_->first();
-  return refused ? NotRead(path_, *refused) : Status::Ok();
+Status LedgerFragments::CheckNoIoError() const {
+  const auto io_error = io_errors_->first();
+  return io_error ? IncompleteReadError(path_, *io_error) : Status::Ok();
 }
 
 Status LedgerFragments::AddLog(const std::string& path) {
@@ -229,57 +232,57 @@ Status LedgerFragments::AddLog(const std::string& path) {
   CAIRN_RETURN_IF_ERROR(bytes.status());
   const LogScan scan = ScanLog(bytes.value());
   if (scan.damaged) {
-    damaged_.emplace(path, "from byte " + std::to_string(scan.sound) + " on");
+    damaged_files_.emplace(path, "from byte " + std::to_string(scan.intact_bytes) + " on");
   }
   if (scan.damaged || !scan.records.empty()) {
-    lost_the_last_ = scan.lost_the_last;  // The newest non-empty log decides.
-    one_more_record_ = scan.one_more;
+    lost_last_record_ = scan.lost_last_record;  // The newest non-empty log decides.
+    ends_with_one_bad_record_ = scan.ends_with_one_bad_record;
     logs_unused_ = false;
   }
-  bool certain = false;
-  Puts puts([&](std::string_view key, std::string_view value) {
+  bool at_boundary = false;
+  PutVisitor visitor([&](std::string_view key, std::string_view value) {
     if (key == HeadKey()) {
-      if (certain) {
+      if (at_boundary) {
         AddHead(value);
       }
     } else if (const auto slot = SlotOfKey(key)) {
-      logged_[*slot].emplace_back(value);
+      logged_blocks_[*slot].emplace_back(value);
     }
   });
   for (const LogScan::Record& record : scan.records) {
-    certain = record.certain;
-    if (const rocksdb::Status status = rocksdb::WriteBatch(record.bytes).Iterate(&puts);
+    at_boundary = record.at_boundary;
+    if (const rocksdb::Status status = rocksdb::WriteBatch(record.bytes).Iterate(&visitor);
         !status.ok()) {
-      damaged_.emplace(path, status.ToString());
+      damaged_files_.emplace(path, status.ToString());
     }
   }
   return Status::Ok();
 }
 
-Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger, rocksdb::Env* env) {
+Result<LedgerFragments> LedgerFragments::Open(const std::string& ledger_dir, rocksdb::Env* env) {
   LedgerFragments fragments;
-  fragments.path_ = ledger;
-  fragments.env_ = WatchedEnv(env, fragments.refusals_);
-  const Result<std::vector<std::string>> tables = ListFiles(ledger, ".sst");
-  const Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
+  fragments.path_ = ledger_dir;
+  fragments.env_ = NewMonitoredEnv(env, fragments.io_errors_);
+  const Result<std::vector<std::string>> tables = ListFiles(ledger_dir, ".sst");
+  const Result<std::vector<std::string>> logs = ListFiles(ledger_dir, ".log");
   for (const auto& listed : {tables, logs}) {
     CAIRN_RETURN_IF_ERROR(listed.status());
   }
   for (const std::string& name : tables.value()) {
-    fragments.AddTable(ledger + "/" + name);
+    fragments.AddTable(ledger_dir + "/" + name);
   }
   fragments.logs_unused_ = !logs->empty();
   for (const std::string& name : logs.value()) {
-    CAIRN_RETURN_IF_ERROR(fragments.AddLog(ledger + "/" + name));
+    CAIRN_RETURN_IF_ERROR(fragments.AddLog(ledger_dir + "/" + name));
   }
-  CAIRN_RETURN_IF_ERROR(fragments.Refused());
+  CAIRN_RETURN_IF_ERROR(fragments.CheckNoIoError());
   std::ranges::stable_sort(fragments.heads_, std::ranges::greater(), &HeadRecord::commits);
   return fragments;
 }
 
 BlockPtr LedgerFragments::Find(Slot slot, const std::optional<Hash>& hash) {
-  const auto fits = [&](std::string_view bytes) -> BlockPtr {
-    const std::optional<BlockLocation> location = LocationIn(bytes);
+  const auto decode_if_matching = [&](std::string_view bytes) -> BlockPtr {
+    const std::optional<BlockLocation> location = DecodeBlockLocation(bytes);
     std::string encoded;
     const rocksdb::Status read = location
                                      ? ReadFromBlockFile(env_.get(), path_, *location, &encoded)
@@ -288,13 +291,13 @@ BlockPtr LedgerFragments::Find(Slot slot, const std::optional<Hash>& hash) {
                                    : location ? DecodeBlockOf(slot, encoded)
                                               : DecodeBlockRecord(bytes, slot);
     if (!block.ok() && location) {
-      damaged_.emplace(BlockFilePath(path_, location->file), block.status().message());
+      damaged_files_.emplace(BlockFilePath(path_, location->file), block.status().message());
     }
     return block.ok() && (!hash || block.value()->hash == *hash) ? block.value() : nullptr;
   };
-  if (const auto logged = logged_.find(slot); logged != logged_.end()) {
+  if (const auto logged = logged_blocks_.find(slot); logged != logged_blocks_.end()) {
     for (auto bytes = logged->second.rbegin(); bytes != logged->second.rend(); ++bytes) {
-      if (BlockPtr block = fits(*bytes)) {
+      if (BlockPtr block = decode_if_matching(*bytes)) {
         return block;
       }
     }
@@ -308,11 +311,11 @@ BlockPtr LedgerFragments::Find(Slot slot, const std::optional<Hash>& hash) {
     if (found != nullptr || !(*table)->Open()) {
       continue;
     }
-    if (const auto bytes = (*table)->Descend(slot)) {
-      found = fits(*bytes);
+    if (const auto bytes = (*table)->GetInReverseScan(slot)) {
+      found = decode_if_matching(*bytes);
     }
-    if (!(*table)->problem_of_read.empty()) {
-      damaged_.emplace((*table)->path, (*table)->problem_of_read);
+    if (!(*table)->read_error.empty()) {
+      damaged_files_.emplace((*table)->path, (*table)->read_error);
     }
   }
   return found;

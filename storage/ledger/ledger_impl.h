@@ -15,7 +15,7 @@
 #include "base/system/worker.h"
 #include "rocksdb/db.h"
 #include "rocksdb/write_batch.h"
-#include "storage/files/refusals.h"
+#include "storage/files/io_errors.h"
 #include "storage/ledger/block_files.h"
 #include "storage/ledger/guard.h"
 #include "storage/ledger/ledger.h"
@@ -35,7 +35,7 @@ struct Ledger::Impl {
   std::string directory;  // Absolute, like all paths here.
   std::string path;       // The database.
   std::string guard_path;
-  std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();  // Since Open.
+  std::shared_ptr<IoErrors> refusals = std::make_shared<IoErrors>();  // Since Open.
   rocksdb::Env* unwatched_env = nullptr;
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;

@@ -37,9 +37,10 @@ void Ledger::Impl::SeparateOldRepairs(const replica::LedgerWrite& write) {
 }
 
 void Ledger::Impl::FlushOrStop(const rocksdb::FlushOptions& options) {
-  std::vector<rocksdb::ColumnFamilyHandle*> all(families.size());
-  std::ranges::transform(families, all.begin(), [](const auto& family) { return family.get(); });
-  if (const rocksdb::Status status = db->Flush(options, all); !status.ok()) {
+  std::vector<rocksdb::ColumnFamilyHandle*> handles(families.size());
+  std::ranges::transform(families, handles.begin(),
+                         [](const auto& family) { return family.get(); });
+  if (const rocksdb::Status status = db->Flush(options, handles); !status.ok()) {
     StopCommit(status);
   }
 }

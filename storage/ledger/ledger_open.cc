@@ -82,15 +82,15 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   }
   rocksdb::Options chosen = LedgerOptions(options, create);
   unwatched_env = chosen.env;
-  refusals = std::make_shared<Refusals>();
+  refusals = std::make_shared<IoErrors>();
   std::shared_ptr<rocksdb::FileSystem> files =
-      std::make_shared<WatchedFiles>(chosen.env->GetFileSystem(), refusals);
+      std::make_shared<MonitoredFileSystem>(chosen.env->GetFileSystem(), refusals);
   if (!options.read_only) {
     // If a new table waited in the page cache, the next sync of the log would write it out and take
     // longer.
     chosen.use_direct_io_for_flush_and_compaction = WritesDirectly(path);
     files = std::make_shared<PreallocatedLogs>(files);
-    chosen.compaction_filter_factory = Reclaimer::Filter(base);
+    chosen.compaction_filter_factory = Reclaimer::NewFilterFactory(base);
   } else if (!tails.empty()) {
     files = std::make_shared<WithoutTornTails>(files, tails);
   }
@@ -98,7 +98,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
   chosen.env = env.get();
   if (!options.read_only) {
     env = LimitCompactions(std::move(env), path, options.env == nullptr, &chosen);
-    refusals->StopAtWrites("could not open " + path + ": ");
+    refusals->ExitOnWriteError("could not open " + path + ": ");
   }
   // Every existing ledger is first opened read-only.
   LogOrderCheck order(directory, guarded);
@@ -111,7 +111,7 @@ Status Ledger::Impl::OpenDatabase(const Options& options, bool create) {
           : rocksdb::DB::Open(chosen, path, wanted, &handles, DbOutPtr(&db));
   families = decltype(families)(handles.begin(), handles.end());
   is_head_moved = order.has_seen_moved_head();
-  refusals->StopAtWrites({});
+  refusals->ExitOnWriteError({});
   if (!order.status().ok()) {
     return order.status();
   }
@@ -286,11 +286,12 @@ Status Ledger::Impl::CheckStrangers(const Options& options) const {
   // A crash in a compaction leaves such tables, and so does a truncated manifest. In the latter case
   // they hold data that exists nowhere else, and RocksDB deletes them as soon as it may write.
   for (const std::string& name : strangers.value()) {
-    const Result<std::optional<TableFacts>> read = ReadTableFacts(path + "/" + name, options.env);
+    const Result<std::optional<TableSummary>> read =
+        ReadTableSummary(path + "/" + name, options.env);
     if (!read.ok()) {
       return read.status();
     }
-    const std::optional<TableFacts>& facts = read.value();
+    const std::optional<TableSummary>& facts = read.value();
     if (!facts) {
       continue;  // The table is only half written.
     }

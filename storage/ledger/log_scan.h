@@ -28,19 +28,19 @@ struct LogScan {
     /// True if the record begins at a known boundary: after another record, or at the start of a
     /// log block. After damage the scan tries every offset, and may find a fake record that
     /// somebody crafted inside a value. Use such a record only for independently verified data.
-    bool certain = false;
+    bool at_boundary = false;
   };
-  std::vector<Record> records;  ///< All intact records, in order.
-  std::size_t sound = 0;        ///< Bytes before the first damage or the trailing zeros.
+  std::vector<Record> records;   ///< All intact records, in order.
+  std::size_t intact_bytes = 0;  ///< Bytes before the first damage or the trailing zeros.
   bool damaged = false;
-  bool goes_on = false;
+  bool has_record_after_damage = false;
   /// True if a record begins after the last intact record at a boundary, which therefore was not
   /// the last to be synced.
-  bool lost_the_last = false;
+  bool lost_last_record = false;
   /// True if exactly one damaged record follows the last intact record at a boundary. Either its
   /// fragment lengths lead to its end, which is present and followed by nothing, or only its length
   /// or type is wrong.
-  bool one_more = false;
+  bool ends_with_one_bad_record = false;
 };
 
 [[nodiscard]] LogScan ScanLog(std::string_view log);

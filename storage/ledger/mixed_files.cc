@@ -14,20 +14,21 @@ namespace {
 constexpr std::uint64_t kSmallManifestBytes = std::uint64_t{4} << 20;
 constexpr std::size_t kMaxCurrentBytes = 64;
 
-Status MixedFiles(const std::string& directory, const std::string& one, const std::string& other) {
-  return Status::Usage(directory + " mixes the files of two data directories: " + one + " and " +
-                       other +
+Status MixedFilesError(const std::string& directory, const std::string& file_a,
+                       const std::string& file_b) {
+  return Status::Usage(directory + " mixes the files of two data directories: " + file_a + " and " +
+                       file_b +
                        " do not belong together. No data was changed. If you copied a directory "
                        "into this one, move this one away, and copy it again.");
 }
 
 /// Returns 0 unless the name consists of the prefix and a number.
-std::uint64_t NumberAfter(std::string_view prefix, const std::string& name) {
+std::uint64_t ParseFileNumber(std::string_view prefix, const std::string& name) {
   std::uint64_t number = 0;
   const char* const end = name.data() + name.size();
-  const bool fits = name.starts_with(prefix) &&
-                    std::from_chars(name.data() + prefix.size(), end, number).ptr == end;
-  return fits ? number : 0;
+  const bool matches = name.starts_with(prefix) &&
+                       std::from_chars(name.data() + prefix.size(), end, number).ptr == end;
+  return matches ? number : 0;
 }
 
 struct IncarnationReader final : rocksdb::WriteBatch::Handler {
@@ -56,7 +57,7 @@ Status CheckNotMixed(const std::string& directory) {
   const auto names = ListNames(path);
   const auto text = ReadSmallFile(path + "CURRENT", kMaxCurrentBytes);
   const std::string current = text.ok() ? text->substr(0, text->find('\n')) : "";
-  const std::uint64_t number = NumberAfter("MANIFEST-", current);
+  const std::uint64_t number = ParseFileNumber("MANIFEST-", current);
   // If CURRENT was lost, RocksDB starts again with manifest 1 next to the old files.
   if (!names.ok() || number <= 1) {
     return Status::Ok();
@@ -64,11 +65,11 @@ Status CheckNotMixed(const std::string& directory) {
   std::string newer;
   for (const std::string& name : names.value()) {  // Manifests sort before options files.
     if (newer.empty()) {
-      newer = NumberAfter("MANIFEST-", name) > number ? name : "";
-    } else if (NumberAfter("OPTIONS-", name) > NumberAfter("MANIFEST-", newer)) {
+      newer = ParseFileNumber("MANIFEST-", name) > number ? name : "";
+    } else if (ParseFileNumber("OPTIONS-", name) > ParseFileNumber("MANIFEST-", newer)) {
       const Result<std::uint64_t> bytes = FileBytes(path + current);
       if (bytes.ok() && bytes.value() < kSmallManifestBytes) {
-        return MixedFiles(directory, path + current, path + newer);
+        return MixedFilesError(directory, path + current, path + newer);
       }
     }
   }
@@ -77,23 +78,23 @@ Status CheckNotMixed(const std::string& directory) {
 
 LogOrderCheck::LogOrderCheck(std::string directory, const std::optional<GuardRecord>& guard)
     : directory_(std::move(directory)),
-      guarded_(guard && guard->copy ? guard->copy->incarnation : 0) {}
+      guard_incarnation_(guard && guard->copy ? guard->copy->incarnation : 0) {}
 
 rocksdb::WalFilter::WalProcessingOption LogOrderCheck::LogRecordFound(
     unsigned long long /*number*/, const std::string& log, const rocksdb::WriteBatch& batch,
     rocksdb::WriteBatch* /*replacement*/, bool* /*replaces*/) {
   const std::uint64_t sequence = Reader(batch.Data()).U64();
   const bool repeats = sequence < next_sequence_;
-  if (log != log_) {
+  if (log != current_log_) {
     IncarnationReader head;
     batch.Iterate(&head).PermitUncheckedError();
     // A gap alone may be bit rot, and a new incarnation alone may be a node that rejoins.
-    const bool is_foreign = sequence > next_sequence_ && has_seen_guarded_ &&
-                            head.incarnation.value_or(guarded_) != guarded_;
-    status_ = repeats || is_foreign ? MixedFiles(directory_, log_, log) : status_;
-    has_seen_guarded_ = head.incarnation == guarded_;
+    const bool is_foreign = sequence > next_sequence_ && log_matches_guard_ &&
+                            head.incarnation.value_or(guard_incarnation_) != guard_incarnation_;
+    status_ = repeats || is_foreign ? MixedFilesError(directory_, current_log_, log) : status_;
+    log_matches_guard_ = head.incarnation == guard_incarnation_;
     has_seen_moved_head_ = has_seen_moved_head_ || head.is_moved;
-    log_ = log;
+    current_log_ = log;
   }
   next_sequence_ = sequence + batch.Count();
   return repeats || !status_.ok() ? WalProcessingOption::kCorruptedRecord

@@ -36,9 +36,9 @@ class LogOrderCheck final : public rocksdb::WalFilter {
 
  private:
   std::string directory_;
-  Incarnation guarded_;  // 0 if the guard names none.
-  std::string log_;
-  bool has_seen_guarded_ = false;
+  Incarnation guard_incarnation_;  // 0 if the guard names none.
+  std::string current_log_;
+  bool log_matches_guard_ = false;
   bool has_seen_moved_head_ = false;
   std::uint64_t next_sequence_ = 0;
   Status status_;

@@ -11,26 +11,26 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
 // The size of a record with about 40 puts of 100 bytes.
-constexpr std::size_t kSmallRecord = std::size_t{8} << 10;
-constexpr std::uint64_t kZerosAhead = std::uint64_t{128} << 10;
+constexpr std::size_t kSmallRecordBytes = std::size_t{8} << 10;
+constexpr std::uint64_t kZerosAheadBytes = std::uint64_t{128} << 10;
 // By default RocksDB reserves space for a whole log at once: 35 MiB for an empty node.
-constexpr std::size_t kMostReserved = std::size_t{2} << 20;
+constexpr std::size_t kMaxPreallocationBytes = std::size_t{2} << 20;
 // Zeros are written page by page. The kernel may cache a larger write as one large page, and then
 // counts all of it as dirty whenever a record touches it.
-constexpr std::size_t kPage = 4096;
-constexpr std::array<char, kPage> kZeros{};
+constexpr std::size_t kZeroPageBytes = 4096;
+constexpr std::array<char, kZeroPageBytes> kZeroPage{};
 
 class PreallocatedLog final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  explicit PreallocatedLog(std::unique_ptr<rocksdb::FSWritableFile> below)
-      : FSWritableFileOwnerWrapper(std::move(below)) {}
+  explicit PreallocatedLog(std::unique_ptr<rocksdb::FSWritableFile> inner)
+      : FSWritableFileOwnerWrapper(std::move(inner)) {}
 
   IOStatus Append(const rocksdb::Slice& record, const IOOptions& options,
                   IODebugContext* context) override {
     IOStatus status = FSWritableFileOwnerWrapper::Append(record, options, context);
-    end_ += status.ok() ? record.size() : 0;
-    if (status.ok() && end_ > room_ && record.size() <= kSmallRecord) {
-      status = MakeRoom(options, context);
+    records_end_ += status.ok() ? record.size() : 0;
+    if (status.ok() && records_end_ > zeros_end_ && record.size() <= kSmallRecordBytes) {
+      status = WriteZerosAhead(options, context);
     }
     return status;
   }
@@ -40,34 +40,35 @@ class PreallocatedLog final : public rocksdb::FSWritableFileOwnerWrapper {
     return Append(record, options, context);
   }
   IOStatus Close(const IOOptions& options, IODebugContext* context) override {
-    const IOStatus status = room_ > end_ ? Truncate(end_, options, context) : IOStatus::OK();
+    const IOStatus status =
+        zeros_end_ > records_end_ ? Truncate(records_end_, options, context) : IOStatus::OK();
     return status.ok() ? FSWritableFileOwnerWrapper::Close(options, context) : status;
   }
   void SetPreallocationBlockSize(std::size_t size) override {
-    FSWritableFileOwnerWrapper::SetPreallocationBlockSize(std::min(size, kMostReserved));
+    FSWritableFileOwnerWrapper::SetPreallocationBlockSize(std::min(size, kMaxPreallocationBytes));
   }
   std::uint64_t GetFileSize(const IOOptions& /*options*/, IODebugContext* /*context*/) override {
-    return end_;
+    return records_end_;
   }
 
  private:
-  IOStatus MakeRoom(const IOOptions& options, IODebugContext* context) {
-    const std::uint64_t until = end_ / kPage * kPage + kZerosAhead;
-    for (room_ = end_; room_ < until;) {
-      const std::size_t count = kPage - room_ % kPage;
+  IOStatus WriteZerosAhead(const IOOptions& options, IODebugContext* context) {
+    const std::uint64_t until = records_end_ / kZeroPageBytes * kZeroPageBytes + kZerosAheadBytes;
+    for (zeros_end_ = records_end_; zeros_end_ < until;) {
+      const std::size_t count = kZeroPageBytes - zeros_end_ % kZeroPageBytes;
       const IOStatus status =
-          PositionedAppend(rocksdb::Slice(kZeros.data(), count), room_, options, context);
+          PositionedAppend(rocksdb::Slice(kZeroPage.data(), count), zeros_end_, options, context);
       if (!status.ok()) {
         // The record itself is written. Without zeros after it, the next record is appended.
         return status.IsNoSpace() ? IOStatus::OK() : status;
       }
-      room_ += count;
+      zeros_end_ += count;
     }
     return IOStatus::OK();
   }
 
-  std::uint64_t end_ = 0;
-  std::uint64_t room_ = 0;
+  std::uint64_t records_end_ = 0;
+  std::uint64_t zeros_end_ = 0;
 };
 
 }  // namespace

@@ -22,8 +22,8 @@ namespace cairn::storage {
 /// Preallocates every new file whose name ends in ".log", and passes other files to `inner`.
 class PreallocatedLogs final : public rocksdb::FileSystemWrapper {
  public:
-  explicit PreallocatedLogs(const std::shared_ptr<rocksdb::FileSystem>& below)
-      : FileSystemWrapper(below) {}
+  explicit PreallocatedLogs(const std::shared_ptr<rocksdb::FileSystem>& inner)
+      : FileSystemWrapper(inner) {}
   const char* Name() const override { return "PreallocatedLogs"; }
 
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,

@@ -16,7 +16,7 @@
 namespace cairn::storage {
 namespace {
 
-constexpr int kReclaimAttempts = 5;
+constexpr int kMaxReclaimAttempts = 5;
 
 class PrunedBlockFilter final : public rocksdb::CompactionFilter {
  public:
@@ -52,41 +52,42 @@ class PrunedBlockFilters final : public rocksdb::CompactionFilterFactory {
 bool HasBlockBelow(rocksdb::DB* db, Slot base) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
-  at->Seek(BlockKey(1));
-  return !at->status().ok() ||
-         (at->Valid() && SlotOfKey(at->key().ToStringView()).value_or(base) < base);
+  const std::unique_ptr<rocksdb::Iterator> iter(db->NewIterator(options));
+  iter->Seek(BlockKey(1));
+  return !iter->status().ok() ||
+         (iter->Valid() && SlotOfKey(iter->key().ToStringView()).value_or(base) < base);
 }
 
 }  // namespace
 
-std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::Filter(
+std::shared_ptr<rocksdb::CompactionFilterFactory> Reclaimer::NewFilterFactory(
     std::shared_ptr<const std::atomic<Slot>> base) {
   return std::make_shared<PrunedBlockFilters>(std::move(base));
 }
 
-Reclaimer::Reclaimer(rocksdb::DB* db, Report report) : db_(db), report_(std::move(report)) {}
+Reclaimer::Reclaimer(rocksdb::DB* db, ResultHandler result_handler)
+    : db_(db), result_handler_(std::move(result_handler)) {}
 
-void Reclaimer::Begin(Slot base) {
+void Reclaimer::Schedule(Slot base) {
   CAIRN_CHECK(base > 0, "only a ledger with a base has pruned blocks");
-  waiting_ = base;
-  worker_.Post([this] { Work(); });
+  pending_base_ = base;
+  worker_.Post([this] { RunRound(); });
 }
 
 Status Reclaimer::Await() {
-  worker_.Await();
+  worker_.WaitIdle();
   return result_;
 }
 
-void Reclaimer::Work() {
-  const Slot base = waiting_.exchange(0);  // 0 if an earlier job ran this round.
+void Reclaimer::RunRound() {
+  const Slot base = pending_base_.exchange(0);  // 0 if an earlier job ran this round.
   if (base == 0 || stop_) {
     return;
   }
   rocksdb::Status status = DropTables(base);
   status = status.ok() ? Compact(base) : status;
   status = status.ok() ? DeleteUnusedFiles(db_, stop_) : status;
-  result_ = stop_ ? Status::Ok() : report_(status);
+  result_ = stop_ ? Status::Ok() : result_handler_(status);
 }
 
 rocksdb::Status Reclaimer::DropTables(Slot base) {
@@ -110,7 +111,7 @@ rocksdb::Status Reclaimer::Compact(Slot base) {
   // Retry, because an automatic compaction may hold the free space, or may copy pruned blocks to
   // tables that the manual compaction skips.
   rocksdb::Status status;
-  for (int attempt = 0; attempt < kReclaimAttempts && HasBlockBelow(db_, base); ++attempt) {
+  for (int attempt = 0; attempt < kMaxReclaimAttempts && HasBlockBelow(db_, base); ++attempt) {
     const std::string end = BlockKey(base);
     const rocksdb::Range pruned(from, end);
     std::uint64_t garbage = 0;

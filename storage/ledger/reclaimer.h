@@ -27,36 +27,36 @@ namespace cairn::storage {
 class Reclaimer {
  public:
   /// Converts the result of a round to a Status. Called on the reclaimer's thread.
-  using Report = std::function<Status(const rocksdb::Status&)>;
+  using ResultHandler = std::function<Status(const rocksdb::Status&)>;
 
   /// Returns the compaction filter for step 2. `base` must never be ahead of the durable base.
-  [[nodiscard]] static std::shared_ptr<rocksdb::CompactionFilterFactory> Filter(
+  [[nodiscard]] static std::shared_ptr<rocksdb::CompactionFilterFactory> NewFilterFactory(
       std::shared_ptr<const std::atomic<Slot>> base);
 
   /// `db` is not owned, and must outlive this object.
-  Reclaimer(rocksdb::DB* db, Report report);
+  Reclaimer(rocksdb::DB* db, ResultHandler result_handler);
   /// Cancels the round in progress and waits for the thread.
   ~Reclaimer() { stop_ = true; }
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
   /// Schedules a round for the blocks below `base`, replacing any round that has not begun.
-  void Begin(Slot base);
+  void Schedule(Slot base);
   /// Waits until no round is left, and returns the result of the last one.
   Status Await();
   [[nodiscard]] bool IsBusy() { return worker_.IsBusy(); }
 
  private:
-  void Work();
+  void RunRound();
   rocksdb::Status DropTables(Slot base);
   rocksdb::Status Compact(Slot base);
 
   rocksdb::DB* db_;
-  Report report_;
+  ResultHandler result_handler_;
   std::atomic<bool> stop_ = false;
-  std::atomic<Slot> waiting_ = 0;  // The base of the next round, or 0.
-  Status result_;                  // Owned by the worker while it is busy.
-  system::Worker worker_;          // Declared last: it uses the other members.
+  std::atomic<Slot> pending_base_ = 0;  // The base of the next round, or 0.
+  Status result_;                       // Owned by the worker while it is busy.
+  system::Worker worker_;               // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::storage

@@ -5,7 +5,7 @@
 namespace cairn::storage {
 
 Status MarkForSalvage(const std::string& directory, const std::string& reason) {
-  return ReplaceFile(AbsolutePath(directory) + "/" + kSalvageMark,
+  return ReplaceFile(AbsolutePath(directory) + "/" + kSalvageMarkFile,
                      reason.substr(0, kMaxSalvageReasonBytes));
 }
 

@@ -9,7 +9,7 @@
 namespace cairn::storage {
 
 /// The name of the file in the data directory. The file contains the reason.
-inline constexpr const char* kSalvageMark = "salvage";
+inline constexpr const char* kSalvageMarkFile = "salvage";
 inline constexpr std::size_t kMaxSalvageReasonBytes = std::size_t{64} << 10;
 
 /// Durably writes the mark. Called when a read, a check or a compaction finds damage. The process

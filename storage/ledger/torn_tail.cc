@@ -17,22 +17,22 @@ using rocksdb::Slice;
 
 constexpr std::size_t kMaxNameBytes = std::size_t{64} << 10;
 
-std::string NameIn(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+std::string LastPathComponent(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 /// Returns the files in which a power loss may tear a write: the newest non-empty log, and the
 /// current manifest, which has the same format.
-Result<std::vector<std::string>> WrittenLast(const std::string& ledger) {
-  Result<std::vector<std::string>> logs = ListFiles(ledger, ".log");
+Result<std::vector<std::string>> ListLastWrittenFiles(const std::string& ledger_dir) {
+  Result<std::vector<std::string>> logs = ListFiles(ledger_dir, ".log");
   CAIRN_RETURN_IF_ERROR(logs.status());
   std::vector<std::string> files;
   for (auto log = logs->rbegin(); log != logs->rend() && files.empty(); ++log) {
-    const Result<std::uint64_t> bytes = FileBytes(ledger + "/" + *log);
+    const Result<std::uint64_t> bytes = FileBytes(ledger_dir + "/" + *log);
     CAIRN_RETURN_IF_ERROR(bytes.status());
     if (bytes.value() > 0) {
       files.push_back(*log);
     }
   }
-  const Result<std::string> current = ReadSmallFile(ledger + "/CURRENT", kMaxNameBytes);
+  const Result<std::string> current = ReadSmallFile(ledger_dir + "/CURRENT", kMaxNameBytes);
   if (!current.ok() && current.status().code() != Code::kNotFound) {
     return current.status();
   }
@@ -43,42 +43,42 @@ Result<std::vector<std::string>> WrittenLast(const std::string& ledger) {
 }
 
 /// Reads only the first `bytes` bytes.
-class Beginning final : public rocksdb::FSSequentialFileOwnerWrapper {
+class PrefixFile final : public rocksdb::FSSequentialFileOwnerWrapper {
  public:
-  Beginning(std::unique_ptr<rocksdb::FSSequentialFile> below, std::size_t bytes)
-      : FSSequentialFileOwnerWrapper(std::move(below)), left_(bytes) {}
+  PrefixFile(std::unique_ptr<rocksdb::FSSequentialFile> inner, std::size_t bytes)
+      : FSSequentialFileOwnerWrapper(std::move(inner)), remaining_(bytes) {}
 
   IOStatus Read(std::size_t count, const IOOptions& options, Slice* result, char* scratch,
                 IODebugContext* context) override {
-    IOStatus status = FSSequentialFileOwnerWrapper::Read(std::min(count, left_), options, result,
-                                                         scratch, context);
-    left_ -= status.ok() ? result->size() : 0;
+    IOStatus status = FSSequentialFileOwnerWrapper::Read(std::min(count, remaining_), options,
+                                                         result, scratch, context);
+    remaining_ -= status.ok() ? result->size() : 0;
     return status;
   }
   IOStatus Skip(std::uint64_t count) override {
-    const std::size_t skipped = std::min<std::size_t>(count, left_);
-    left_ -= skipped;
+    const std::size_t skipped = std::min<std::size_t>(count, remaining_);
+    remaining_ -= skipped;
     return FSSequentialFileOwnerWrapper::Skip(skipped);
   }
 
  private:
-  std::size_t left_;
+  std::size_t remaining_;
 };
 
 }  // namespace
 
 std::string DescribeTornTail(const std::string& path, const TornTail& tail) {
-  return "the last " + std::to_string(tail.end.size()) + " bytes of " + path +
+  return "the last " + std::to_string(tail.torn_data.size()) + " bytes of " + path +
          " are the remains of an unacknowledged write that a crash or a power loss interrupted, or "
          "are damaged; nothing shows that they were synced";
 }
 
-Result<std::vector<TornTail>> FindTornTails(const std::string& ledger) {
-  const Result<std::vector<std::string>> files = WrittenLast(ledger);
+Result<std::vector<TornTail>> FindTornTails(const std::string& ledger_dir) {
+  const Result<std::vector<std::string>> files = ListLastWrittenFiles(ledger_dir);
   CAIRN_RETURN_IF_ERROR(files.status());
   std::vector<TornTail> tails;
   for (const std::string& name : files.value()) {
-    const Result<std::string> bytes = ReadSmallFile(ledger + "/" + name, kMaxLogBytes);
+    const Result<std::string> bytes = ReadSmallFile(ledger_dir + "/" + name, kMaxLogBytes);
     if (!bytes.ok()) {
       if (bytes.status().code() == Code::kNotFound) {
         continue;  // The manifest is missing, which salvage handles.
@@ -86,18 +86,18 @@ Result<std::vector<TornTail>> FindTornTails(const std::string& ledger) {
       return bytes.status();
     }
     const LogScan scan = ScanLog(bytes.value());
-    if (scan.sound != bytes->size() && !scan.goes_on) {
-      tails.push_back({name, scan.sound, bytes->substr(scan.sound)});
+    if (scan.intact_bytes != bytes->size() && !scan.has_record_after_damage) {
+      tails.push_back({name, scan.intact_bytes, bytes->substr(scan.intact_bytes)});
     }
   }
   return tails;
 }
 
-WithoutTornTails::WithoutTornTails(const std::shared_ptr<rocksdb::FileSystem>& below,
+WithoutTornTails::WithoutTornTails(const std::shared_ptr<rocksdb::FileSystem>& inner,
                                    const std::vector<TornTail>& tails)
-    : FileSystemWrapper(below) {
+    : FileSystemWrapper(inner) {
   for (const TornTail& tail : tails) {
-    sound_[tail.name] = tail.sound;
+    intact_bytes_[tail.name] = tail.intact_bytes;
   }
 }
 
@@ -106,9 +106,9 @@ IOStatus WithoutTornTails::NewSequentialFile(const std::string& path,
                                              std::unique_ptr<rocksdb::FSSequentialFile>* result,
                                              IODebugContext* context) {
   IOStatus status = target()->NewSequentialFile(path, options, result, context);
-  const auto cut = sound_.find(NameIn(path));
-  if (status.ok() && cut != sound_.end()) {
-    *result = std::make_unique<Beginning>(std::move(*result), cut->second);
+  const auto cut = intact_bytes_.find(LastPathComponent(path));
+  if (status.ok() && cut != intact_bytes_.end()) {
+    *result = std::make_unique<PrefixFile>(std::move(*result), cut->second);
   }
   return status;
 }
@@ -116,8 +116,8 @@ IOStatus WithoutTornTails::NewSequentialFile(const std::string& path,
 IOStatus WithoutTornTails::GetFileSize(const std::string& path, const IOOptions& options,
                                        std::uint64_t* bytes, IODebugContext* context) {
   IOStatus status = target()->GetFileSize(path, options, bytes, context);
-  const auto cut = sound_.find(NameIn(path));
-  if (status.ok() && cut != sound_.end()) {
+  const auto cut = intact_bytes_.find(LastPathComponent(path));
+  if (status.ok() && cut != intact_bytes_.end()) {
     *bytes = std::min<std::uint64_t>(*bytes, cut->second);
   }
   return status;

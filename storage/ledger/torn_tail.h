@@ -14,9 +14,9 @@
 namespace cairn::storage {
 
 struct TornTail {
-  std::string name;       ///< The file's name in the ledger's directory.
-  std::size_t sound = 0;  ///< The offset of the torn write.
-  std::string end;        ///< The rest of the file.
+  std::string name;              ///< The file's name in the ledger's directory.
+  std::size_t intact_bytes = 0;  ///< The offset of the torn write.
+  std::string torn_data;         ///< The rest of the file.
 };
 
 /// Describes the tail of the file at `path`. Its bytes can't distinguish a crash from bit rot.
@@ -24,12 +24,12 @@ std::string DescribeTornTail(const std::string& path, const TornTail& tail);
 
 /// Returns the torn tails in `ledger_dir`, omitting any file that has lost synced data. Returns
 /// kOther if a file can't be read.
-Result<std::vector<TornTail>> FindTornTails(const std::string& ledger);
+Result<std::vector<TornTail>> FindTornTails(const std::string& ledger_dir);
 
 /// Presents the files of `inner` as if their torn tails were truncated.
 class WithoutTornTails final : public rocksdb::FileSystemWrapper {
  public:
-  WithoutTornTails(const std::shared_ptr<rocksdb::FileSystem>& below,
+  WithoutTornTails(const std::shared_ptr<rocksdb::FileSystem>& inner,
                    const std::vector<TornTail>& tails);
   const char* Name() const override { return "WithoutTornTails"; }
 
@@ -40,7 +40,7 @@ class WithoutTornTails final : public rocksdb::FileSystemWrapper {
                                 std::uint64_t* bytes, rocksdb::IODebugContext* context) override;
 
  private:
-  std::map<std::string, std::size_t> sound_;  // By file name.
+  std::map<std::string, std::size_t> intact_bytes_;  // By file name.
 };
 
 }  // namespace cairn::storage

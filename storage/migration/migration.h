@@ -17,13 +17,13 @@ namespace cairn::storage {
 
 /// Returns the total size of the values that are stored outside the state. If there are none,
 /// updates the state's format version, so that later startups skip the scan.
-[[nodiscard]] Result<std::uint64_t> FindPlacedValues(State* state, const Say& log);
+[[nodiscard]] Result<std::uint64_t> FindExternalValues(State* state, const Say& log);
 
 /// Verifies all blocks from the base to the tip, except known holes. Returns kIntegrity for damage.
 [[nodiscard]] Status VerifyChain(const Ledger& ledger, const Say& log);
 
 /// Returns the free bytes needed to rebuild the state with `external_bytes` of additional values.
 [[nodiscard]] std::uint64_t SpaceToRebuildState(const DataDirectory& directory,
-                                                std::uint64_t placed_bytes);
+                                                std::uint64_t external_bytes);
 
 }  // namespace cairn::storage

@@ -24,17 +24,18 @@ namespace cairn::storage {
 Status Ledger::Impl::FindLocations(SlotsOfFiles* files, const std::function<void()>& tick) const {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
-  at->Seek(BlockKey(*base));
+  const std::unique_ptr<rocksdb::Iterator> iter(db->NewIterator(options));
+  iter->Seek(BlockKey(*base));
   for (Slot slot = *base; slot <= record.head.tip; ++slot) {
-    if (at->Valid() && at->key() == BlockKey(slot)) {
-      if (const std::optional<BlockLocation> location = LocationIn(at->value().ToStringView())) {
+    if (iter->Valid() && iter->key() == BlockKey(slot)) {
+      if (const std::optional<BlockLocation> location =
+              DecodeBlockLocation(iter->value().ToStringView())) {
         (*files)[location->file].push_back(slot);
       }
-      at->Next();
-    } else if (!at->status().ok() || HoleAt(holes, slot) == nullptr) {
+      iter->Next();
+    } else if (!iter->status().ok() || HoleAt(holes, slot) == nullptr) {
       // A salvage may still find this record, and then needs the file that it names.
-      return BlockFailure(slot, at->status().ok() ? rocksdb::Status::NotFound() : at->status());
+      return BlockFailure(slot, iter->status().ok() ? rocksdb::Status::NotFound() : iter->status());
     }
     tick();
   }
@@ -85,7 +86,7 @@ Status Ledger::Impl::MigrateFile(std::uint32_t file, const std::vector<Slot>& sl
 Status Ledger::MigrateBlockFiles(
     const std::function<void(std::size_t done, std::size_t all)>& progress) {
   CAIRN_CHECK(impl_->guard.has_value(), "a ledger that was opened read-only is not written");
-  const Result<std::vector<std::string>> names = ListFiles(impl_->path, kBlockFileEnding);
+  const Result<std::vector<std::string>> names = ListFiles(impl_->path, kBlockFileSuffix);
   CAIRN_RETURN_IF_ERROR(names.status());
   Impl::SlotsOfFiles files;
   for (const std::string& name : names.value()) {

@@ -20,13 +20,13 @@ void Ledger::Impl::MoveHead() {
     }
   };
   if (families.size() == 1) {
-    refusals->StopAtWrites("could not change the format of " + path + ": ");
+    refusals->ExitOnWriteError("could not change the format of " + path + ": ");
     rocksdb::ColumnFamilyHandle* created = nullptr;
     const rocksdb::ColumnFamilyDescriptor family = HeadFamily(db->GetOptions());
     check(db->CreateColumnFamily(family.options, family.name, &created));
     families.emplace_back(created);
     check(db->SetOptions({{"level0_file_num_compaction_trigger", "1"}}));  // As in LedgerFamilies.
-    refusals->StopAtWrites({});
+    refusals->ExitOnWriteError({});
   }
   is_head_moved = true;
   rocksdb::WriteBatch batch;

@@ -13,15 +13,15 @@
 namespace cairn::storage {
 
 /// The number of slots below a missing block that count as part of its hole (see salvage.h).
-inline constexpr Slot kDoubtfulSlots = 16;
+inline constexpr Slot kSuspectSlots = 16;
 
 class ChainWalk {
  public:
   /// Returns the block at `slot` with this hash, or any valid block at `slot` if no hash is given.
   /// Returns null if there is none.
-  using Find = std::function<BlockPtr(Slot slot, const std::optional<Hash>& hash)>;
+  using BlockFinder = std::function<BlockPtr(Slot slot, const std::optional<Hash>& hash)>;
 
-  ChainWalk(const HeadRecord& record, BlockPtr genesis, Find find);
+  ChainWalk(const HeadRecord& record, BlockPtr genesis, BlockFinder find);
 
   /// Returns the next lower block of the salvaged ledger, ending with the genesis block. Returns
   /// null when the walk is done.
@@ -29,23 +29,23 @@ class ChainWalk {
 
   // These are valid when the walk is done.
   [[nodiscard]] const std::vector<replica::Hole>& holes() const { return holes_; }
-  [[nodiscard]] std::uint64_t missing() const { return missing_; }
+  [[nodiscard]] std::uint64_t missing_blocks() const { return missing_blocks_; }
 
  private:
-  BlockPtr Take(Slot slot);
-  void Miss(Slot slot);
+  BlockPtr VisitSlot(Slot slot);
+  void RecordMissing(Slot slot);
   void CloseHole(Slot first);
 
   BlockPtr genesis_;
-  Find find_;
-  Slot lowest_;  // The lowest slot above genesis that is not pruned.
-  Slot slot_;
+  BlockFinder find_;
+  Slot lowest_slot_;  // The lowest slot above genesis that is not pruned.
+  Slot next_slot_;
   bool done_ = false;
-  std::optional<Hash> expected_;
-  std::optional<replica::Hole> hole_;  // Its first slot is not yet known.
-  Slot linked_ = 0;                    // The length of the linked run below the open hole.
+  std::optional<Hash> expected_hash_;
+  std::optional<replica::Hole> open_hole_;  // Its first slot is not yet known.
+  Slot linked_blocks_ = 0;                  // The length of the linked run below the open hole.
   std::vector<replica::Hole> holes_;
-  std::uint64_t missing_ = 0;
+  std::uint64_t missing_blocks_ = 0;
 };
 
 }  // namespace cairn::storage

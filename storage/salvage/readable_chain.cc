@@ -16,31 +16,31 @@ ReadableChain::ReadableChain(std::string path, std::unique_ptr<LedgerFragments> 
 
 ReadableChain::~ReadableChain() = default;
 
-Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& ledger,
+Result<std::unique_ptr<ReadableChain>> ReadableChain::Open(const std::string& ledger_dir,
                                                            const Options& options) {
-  Result<LedgerFragments> fragments = LedgerFragments::Open(ledger, nullptr);
+  Result<LedgerFragments> fragments = LedgerFragments::Open(ledger_dir, nullptr);
   CAIRN_RETURN_IF_ERROR(fragments.status());
-  CAIRN_RETURN_IF_ERROR(fragments->CheckKnown());
-  std::unique_ptr<ReadableChain> readable(
-      new ReadableChain(ledger, std::make_unique<LedgerFragments>(std::move(fragments).value())));
+  CAIRN_RETURN_IF_ERROR(fragments->CheckVersionSupported());
+  std::unique_ptr<ReadableChain> readable(new ReadableChain(
+      ledger_dir, std::make_unique<LedgerFragments>(std::move(fragments).value())));
   const std::vector<HeadRecord>& heads = readable->fragments_->heads();
   const auto head = std::ranges::find(heads, options.genesis, &HeadRecord::genesis);
   HeadRecord& record = readable->record_;
   record.genesis = record.tip_hash = options.genesis;
   record = head == heads.end() ? record : *head;
-  readable->named_tip_ = record.head.tip;
-  if (options.beyond_the_head) {
-    readable->GoBeyondTheHead();
+  readable->recorded_tip_ = record.head.tip;
+  if (options.scan_past_head) {
+    readable->ScanPastHead();
   }
   readable->Walk(options.up_to);
-  CAIRN_RETURN_IF_ERROR(readable->fragments_->Refused());
+  CAIRN_RETURN_IF_ERROR(readable->fragments_->CheckNoIoError());
   if (head == heads.end() && record.head.tip == 0) {
-    return Status::NotFound("nothing of this cluster's chain can be read in " + ledger + ".");
+    return Status::NotFound("nothing of this cluster's chain can be read in " + ledger_dir + ".");
   }
   return readable;
 }
 
-void ReadableChain::GoBeyondTheHead() {
+void ReadableChain::ScanPastHead() {
   while (const BlockPtr next = fragments_->Find(record_.head.tip + 1, std::nullopt)) {
     if (next->header.parent != record_.tip_hash) {
       return;
@@ -56,35 +56,35 @@ void ReadableChain::Walk(Slot up_to) {
     if (block != nullptr && hash && block->hash != *hash) {
       block = fragments_->Find(slot, hash);
       if (block != nullptr) {
-        hidden_[slot] = *hash;
+        shadowed_hashes_[slot] = *hash;
       }
     }
     return block;
   });
   record_.head.tip = 0;
   record_.tip_hash = record_.genesis;
-  Slot above = 0;  // The lowest slot so far.
+  Slot previous_slot = 0;  // The lowest slot so far.
   while (const BlockPtr block = walk.Next()) {
     if (block->slot() > up_to) {
       continue;
     }
-    if (above == 0) {
+    if (previous_slot == 0) {
       record_.head.tip = block->slot();
       record_.tip_hash = block->hash;
-    } else if (block->slot() + 1 < above) {
-      gaps_.push_back({block->slot() + 1, above - 1});
+    } else if (block->slot() + 1 < previous_slot) {
+      gaps_.push_back({block->slot() + 1, previous_slot - 1});
     }
-    above = block->slot();
+    previous_slot = block->slot();
   }
-  if (const Slot lowest = std::max<Slot>(record_.lifecycle.base, 1); above > lowest) {
-    gaps_.push_back({lowest, above - 1});
+  if (const Slot lowest = std::max<Slot>(record_.lifecycle.base, 1); previous_slot > lowest) {
+    gaps_.push_back({lowest, previous_slot - 1});
   }
   std::ranges::reverse(gaps_);
-  doubts_ = walk.holes();
+  suspect_ranges_ = walk.holes();
   record_.head.decided = std::min(record_.head.decided, record_.head.tip);
 }
 
-bool ReadableChain::InDoubt(Slot slot) const { return HoleAt(doubts_, slot) != nullptr; }
+bool ReadableChain::IsSuspect(Slot slot) const { return HoleAt(suspect_ranges_, slot) != nullptr; }
 
 Result<BlockPtr> ReadableChain::Read(Slot slot) const {
   const auto gap = std::ranges::lower_bound(gaps_, slot, {}, &Gap::last);
@@ -92,13 +92,13 @@ Result<BlockPtr> ReadableChain::Read(Slot slot) const {
   if (pruned || slot > record_.head.tip || (gap != gaps_.end() && gap->first <= slot)) {
     return BlockPtr();
   }
-  const auto hidden = hidden_.find(slot);
-  const BlockPtr block =
-      fragments_->Find(slot, slot == 0                 ? std::optional(record_.genesis)
-                             : hidden == hidden_.end() ? std::nullopt
-                                                       : std::optional(hidden->second));
-  const Status refused = block == nullptr ? fragments_->Refused() : Status::Ok();
-  return refused.ok() ? Result<BlockPtr>(block) : refused;
+  const auto shadowed = shadowed_hashes_.find(slot);
+  const BlockPtr block = fragments_->Find(slot, slot == 0 ? std::optional(record_.genesis)
+                                                : shadowed == shadowed_hashes_.end()
+                                                    ? std::nullopt
+                                                    : std::optional(shadowed->second));
+  const Status io_status = block == nullptr ? fragments_->CheckNoIoError() : Status::Ok();
+  return io_status.ok() ? Result<BlockPtr>(block) : io_status;
 }
 
 }  // namespace cairn::storage

@@ -24,12 +24,12 @@ class ReadableChain {
   struct Options {
     Hash genesis;  ///< Heads and blocks of other clusters are ignored.
     /// Also includes blocks that extend the head's tip, in case the newest head is lost.
-    bool beyond_the_head = false;
+    bool scan_past_head = false;
     Slot up_to = ~Slot{0};  ///< Blocks above this slot are ignored.
   };
   /// Reads and verifies all blocks in `ledger_dir`. Returns kNotFound if there is neither a head
   /// nor a block, kUsage if a head has an unsupported version, and kOther after an I/O error.
-  static Result<std::unique_ptr<ReadableChain>> Open(const std::string& ledger,
+  static Result<std::unique_ptr<ReadableChain>> Open(const std::string& ledger_dir,
                                                      const Options& options);
   ~ReadableChain();
   ReadableChain(const ReadableChain&) = delete;
@@ -40,7 +40,7 @@ class ReadableChain {
   /// that tip. Its `node` is 0 if no head is readable.
   [[nodiscard]] const HeadRecord& record() const { return record_; }
   /// Returns the tip as the newest readable head recorded it.
-  [[nodiscard]] Slot named_tip() const { return named_tip_; }
+  [[nodiscard]] Slot recorded_tip() const { return recorded_tip_; }
 
   struct Gap {
     Slot first = 0;
@@ -49,24 +49,24 @@ class ReadableChain {
   /// Returns the unreadable slots between the base and the tip, in ascending order.
   [[nodiscard]] const std::vector<Gap>& gaps() const { return gaps_; }
   /// Returns true if the slot is missing, or so close below a gap that its block may be stale.
-  [[nodiscard]] bool InDoubt(Slot slot) const;
+  [[nodiscard]] bool IsSuspect(Slot slot) const;
   /// Returns the verified block, or null if the slot is pruned, in a gap or above the tip. Returns
   /// kOther after an I/O error.
   [[nodiscard]] Result<BlockPtr> Read(Slot slot) const;
 
  private:
   ReadableChain(std::string path, std::unique_ptr<LedgerFragments> fragments);
-  void GoBeyondTheHead();
+  void ScanPastHead();
   void Walk(Slot up_to);
 
   std::string path_;
   std::unique_ptr<LedgerFragments> fragments_;
   HeadRecord record_;
-  Slot named_tip_ = 0;
+  Slot recorded_tip_ = 0;
   std::vector<Gap> gaps_;
-  std::vector<replica::Hole> doubts_;
+  std::vector<replica::Hole> suspect_ranges_;
   // The right hash for each slot at which a lookup without a hash finds another block first.
-  std::map<Slot, Hash> hidden_;
+  std::map<Slot, Hash> shadowed_hashes_;
 };
 
 }  // namespace cairn::storage

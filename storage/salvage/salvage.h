@@ -48,27 +48,27 @@
 namespace cairn::storage {
 
 /// The subdirectory in which the new ledger is built. Startup deletes any leftover.
-inline constexpr const char* kBuilding = "ledger.salvage";
+inline constexpr const char* kSalvageBuildDir = "ledger.salvage";
 
 /// Called with the name of each step before it begins, so that tests can simulate a crash there.
-using AtStep = std::function<void(const std::string& step)>;
+using StepCallback = std::function<void(const std::string& step)>;
 
-struct Salvaged {
+struct SalvageResult {
   /// If not empty, the reason why the node's promises are lost (R7). Nothing was changed then.
-  std::string forgotten;
+  std::string lost_head_reason;
   std::vector<replica::Hole> holes;
-  Slot decided = 0;                  ///< According to the head.
-  std::uint64_t missing = 0;         ///< Unreadable blocks. The rest of `holes` is suspect.
-  std::vector<std::string> damaged;  ///< Absolute paths, each with the reason.
-  std::string quarantined;           ///< The new path of the old ledger.
+  Slot decided = 0;                        ///< According to the head.
+  std::uint64_t missing_blocks = 0;        ///< Unreadable blocks. The rest of `holes` is suspect.
+  std::vector<std::string> damaged_files;  ///< Absolute paths, each with the reason.
+  std::string quarantine_path;             ///< The new path of the old ledger.
 };
 
 /// Salvages the ledger in the data directory. Returns kUsage if it belongs to another node or
 /// cluster or has another format version, and kOther if the disk fails or lacks space for the new
 /// ledger (about the size of the old one). Requires: no process has the ledger open, and
 /// options.node and options.incarnation match the directory's identity.
-Result<Salvaged> Salvage(const std::string& directory, const BlockPtr& genesis,
-                         const Ledger::Options& options, const AtStep& at_step);
+Result<SalvageResult> Salvage(const std::string& directory, const BlockPtr& genesis,
+                              const Ledger::Options& options, const StepCallback& on_step);
 
 /// Completes or rolls back a salvage that a crash interrupted.
 Status FinishSalvage(const std::string& directory);

@@ -25,13 +25,13 @@ namespace cairn::storage {
 
 class CheckpointTaker {
  public:
-  using Taken = Result<std::shared_ptr<CheckpointFile>>;
+  using FileResult = Result<std::shared_ptr<CheckpointFile>>;
 
   /// `directory` is the data directory. `state`, `ledger` and whatever `levels` reads must outlive
   /// this object. Both threads call `levels`. Requires: the state has just applied the block at
   /// `slot`, which is durable in the ledger; the base stays below `slot` until the work ends.
   CheckpointTaker(std::string directory, Slot slot, State* state, const Ledger* ledger,
-                  chain::ReadLevel levels);
+                  chain::LevelReader levels);
   /// Cancels the work and waits for the thread.
   ~CheckpointTaker();
   CheckpointTaker(const CheckpointTaker&) = delete;
@@ -40,9 +40,9 @@ class CheckpointTaker {
   /// Returns nothing while the work runs or the history has not reached the slot. Then returns the
   /// file, with the state durable up to the slot, or an error, with no new file. The error is
   /// kIntegrity if the source data is damaged.
-  [[nodiscard]] std::optional<Taken> Poll();
+  [[nodiscard]] std::optional<FileResult> Poll();
   /// Makes the thread abandon an unfinished file. Does not wait.
-  void Cancel() { gives_up_ = true; }
+  void Cancel() { is_cancelled_ = true; }
   /// Returns the bytes written plus the bytes read back so far.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
@@ -53,14 +53,14 @@ class CheckpointTaker {
   const Slot slot_;
   State* const state_;
   const Ledger* const ledger_;
-  const chain::ReadLevel levels_;
+  const chain::LevelReader levels_;
   std::unique_ptr<FrozenState> frozen_;  // Owned by the thread once it runs.
   const std::uint64_t generation_;
   std::atomic<std::uint64_t> bytes_ = 0;
-  std::atomic<bool> gives_up_ = false;
+  std::atomic<bool> is_cancelled_ = false;
   std::atomic<bool> is_done_ = false;
-  std::optional<Taken> taken_;  // Owned by the thread until is_done_.
-  system::Worker worker_;       // Declared last: it uses the other members.
+  std::optional<FileResult> result_;  // Owned by the thread until is_done_.
+  system::Worker worker_;             // Declared last: it uses the other members.
 };
 
 }  // namespace cairn::storage

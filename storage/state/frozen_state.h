@@ -34,7 +34,7 @@ class FrozenState final : public kv::TableView {
 
   /// Copies a part of the active overlay. Call it on the thread that uses the state. Returns true
   /// when the copy is complete; the view may then be scanned at any generation.
-  [[nodiscard]] bool CopySome();
+  [[nodiscard]] bool CopyStep();
 
   /// Not thread-safe. A read error ends the scan early and sets status(); the process continues.
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override;
@@ -43,11 +43,11 @@ class FrozenState final : public kv::TableView {
 
  private:
   rocksdb::DB* db_;
-  const rocksdb::Snapshot* written_;
+  const rocksdb::Snapshot* snapshot_;
   mutable Overlays overlays_;
   std::shared_ptr<Overlay> copy_ = std::make_shared<Overlay>();  // Built by CopyStep.
   std::size_t copied_shards_ = 0;
-  mutable bool are_copies_ = false;
+  mutable bool has_own_copies_ = false;
   mutable Status status_;
 };
 

@@ -14,7 +14,7 @@ namespace {
 std::string ValueRowKey(std::string_view key) { return '\0' + std::string(key); }
 std::string MarkerRowKey(std::string_view key) { return '\1' + std::string(key); }
 
-std::string ReferenceTo(std::string_view value) {
+std::string EncodeValueReference(std::string_view value) {
   return Writer().U32(static_cast<std::uint32_t>(value.size())).U64(ValueChecksum(value)).Take();
 }
 
@@ -37,7 +37,8 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
     if (!entry->key().starts_with(kv::kEntryPrefix)) {
       continue;
     }
-    if (std::string_view value = entry->value().value_or(""); value.size() >= kSeparateRecord) {
+    if (std::string_view value = entry->value().value_or("");
+        value.size() >= kMinSeparateRecordBytes) {
       kv::DecodeRecord(value, &value);
       changes->push_back({entry, value});
       continue;
@@ -56,7 +57,7 @@ rocksdb::Status FindValueChanges(rocksdb::DB* db, const std::vector<const Overla
 
 }  // namespace
 
-rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay, bool* separates) {
+rocksdb::Status UsesSeparateValues(rocksdb::DB* db, const Overlay& overlay, bool* separates) {
   std::string position;
   rocksdb::Status status;
   if (const Overlay::Entry* const newest = overlay.Find(kv::kPositionRow)) {
@@ -70,14 +71,15 @@ rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay, bool* s
 
 rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const RowSink& sink) {
   bool separates = false;
-  rocksdb::Status status = SeparatesValues(db, overlay, &separates);
+  rocksdb::Status status = UsesSeparateValues(db, overlay, &separates);
   const std::vector<const Overlay::Entry*> entries = overlay.Sorted();
   std::vector<ValueChange> changes;
   if (status.ok() && separates) {
     status = FindValueChanges(db, entries, &changes);
   }
-  const auto emit = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
-    status = status.ok() ? sink(key, value, merges) : status;
+  const auto emit = [&](std::string_view key, std::optional<std::string_view> value,
+                        bool is_merge) {
+    status = status.ok() ? sink(key, value, is_merge) : status;
   };
   for (const auto& [entry, value] : changes) {
     emit(ValueRowKey(entry->key()), value, false);
@@ -94,10 +96,10 @@ rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay, const Row
       std::string_view value;
       kv::RecordHead head = kv::DecodeRecord(*row, &value);
       head.separate = true;
-      kv::EncodeRecord(head, ReferenceTo(value), &separate);
+      kv::EncodeRecord(head, EncodeValueReference(value), &separate);
       row = separate;
     }
-    emit(entry->key(), row, entry->merges());
+    emit(entry->key(), row, entry->is_merge());
   }
   return status;
 }
@@ -122,7 +124,8 @@ rocksdb::Status ReadWholeRecord(rocksdb::DB* db, const rocksdb::Snapshot* snapsh
   options.snapshot = snapshot;
   rocksdb::PinnableSlice value;
   rocksdb::Status status = db->Get(options, db->DefaultColumnFamily(), ValueRowKey(key), &value);
-  if (status.IsNotFound() || (status.ok() && ReferenceTo(value.ToStringView()) != reference)) {
+  if (status.IsNotFound() ||
+      (status.ok() && EncodeValueReference(value.ToStringView()) != reference)) {
     return rocksdb::Status::Corruption("a value of revision " + std::to_string(head.revision) +
                                        " is missing or wrong");
   }

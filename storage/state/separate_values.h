@@ -25,16 +25,17 @@ namespace cairn::storage {
 /// Value rows and markers sort below this key.
 inline constexpr std::string_view kFirstVisibleRow = "\2";
 /// A smaller record stays out of the blob files, however much a merge extends its head.
-inline constexpr std::size_t kLargeRecord = kLargeValue - sizeof(kv::HeadBytes);
-inline constexpr std::size_t kSeparateRecord = kLargeSeparateValue - sizeof(kv::HeadBytes);
+inline constexpr std::size_t kMinLargeRecordBytes = kMinBlobBytes - sizeof(kv::EncodedRecordHead);
+inline constexpr std::size_t kMinSeparateRecordBytes =
+    kMinSeparateBlobBytes - sizeof(kv::EncodedRecordHead);
 
 /// Sets `separates` to whether the table has format 6 once the overlay is written.
-[[nodiscard]] rocksdb::Status SeparatesValues(rocksdb::DB* db, const Overlay& overlay,
-                                              bool* separates);
+[[nodiscard]] rocksdb::Status UsesSeparateValues(rocksdb::DB* db, const Overlay& overlay,
+                                                 bool* separates);
 
 /// Receives a change of a row. No value means a deletion.
-using RowSink = std::function<rocksdb::Status(std::string_view key,
-                                              std::optional<std::string_view> value, bool merges)>;
+using RowSink = std::function<rocksdb::Status(
+    std::string_view key, std::optional<std::string_view> value, bool is_merge)>;
 /// Passes the overlay's row changes to `sink` in key order. The caller must write them atomically.
 [[nodiscard]] rocksdb::Status EncodeOverlay(rocksdb::DB* db, const Overlay& overlay,
                                             const RowSink& sink);

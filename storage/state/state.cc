@@ -44,15 +44,15 @@ State::Impl::~Impl() {
       *left_open = true;
     }
   }
-  refusals->StopAtWrites("could not close " + path + ": ");
+  refusals->ExitOnWriteError("could not close " + path + ": ");
 }
 
 rocksdb::Status State::Impl::OpenDatabase() {
-  env = WatchedEnv(options.env, refusals);
-  rocksdb::Options chosen = StateOptions(env.get(), trouble);
+  env = NewMonitoredEnv(options.env, refusals);
+  rocksdb::Options chosen = StateOptions(env.get(), error_listener);
   chosen.create_if_missing = !options.read_only;
   if (options.writes_tallies) {
-    chosen.table_properties_collector_factories.push_back(TallyCollectors());
+    chosen.table_properties_collector_factories.push_back(NewTallyCollectorFactory());
     chosen.max_open_files *= 2;  // A count uses the tallies only if all tables can stay open.
   }
   if (options.read_only) {
@@ -60,12 +60,12 @@ rocksdb::Status State::Impl::OpenDatabase() {
   }
   env = LimitCompactions(std::move(env), path, options.env == nullptr, &chosen);
   // Remove what a crash left of the writer's work.
-  rocksdb::Status status = RemoveIncoming(chosen.env, path);
+  rocksdb::Status status = RemoveIncomingFile(chosen.env, path);
   status = status.ok() ? RemoveEmptyLogs(chosen.env, path) : status;
   if (status.ok()) {
-    refusals->StopAtWrites("could not open " + path + ": ");
+    refusals->ExitOnWriteError("could not open " + path + ": ");
     status = rocksdb::DB::Open(chosen, path, DbOutPtr(&db));
-    refusals->StopAtWrites({});
+    refusals->ExitOnWriteError({});
   }
   return status;
 }
@@ -79,7 +79,7 @@ void State::Impl::Fail(const char* what, const rocksdb::Status& status) const {
 }
 
 bool State::Impl::Full() const {
-  return active->held_bytes() > options.overlay_bytes * (rebuilding ? kRebuildOverlays : 1) ||
+  return active->memory_bytes() > options.overlay_bytes * (rebuilding ? kRebuildOverlays : 1) ||
          active->changed_bytes() > options.replay_bytes * (rebuilding ? kRebuildReplay : 1);
 }
 
@@ -88,19 +88,19 @@ void State::Impl::Freeze() {
   frozen = std::move(active);
   is_backlogged = false;
   ++generation;
-  active = std::make_shared<Overlay>(options.is_scanned || frozen->was_walked());
+  active = std::make_shared<Overlay>(options.is_scanned || frozen->was_scanned());
   writer->Start(frozen);
 }
 
 rocksdb::Status State::Impl::PickUp(bool wait) {
-  if (frozen == nullptr || (!wait && !writer->Idle())) {
+  if (frozen == nullptr || (!wait && !writer->IsIdle())) {
     return rocksdb::Status::OK();
   }
   rocksdb::Status status = writer->Wait();
   if (status.ok()) {
-    written.push_front(std::exchange(frozen, nullptr));
+    written_overlays.push_front(std::exchange(frozen, nullptr));
     // An older overlay is of use only below all newer ones.
-    KeepWritten(IsWorthCaching(*written.front()) ? kWrittenOverlays : 0);
+    KeepWritten(IsWorthCaching(*written_overlays.front()) ? kWrittenOverlays : 0);
     Forget();
   }
   return status;
@@ -108,18 +108,18 @@ rocksdb::Status State::Impl::PickUp(bool wait) {
 
 bool State::Impl::IsWorthCaching(const Overlay& overlay) const {
   // Large values and the copies of a checkpoint already take a node close to its bound of memory.
-  return !options.is_scanned && overlay.BytesPerEntry() < kLargeValue &&
-         overlay.held_bytes() <= options.overlay_bytes / 4 * 5 && capture_token.use_count() == 1;
+  return !options.is_scanned && overlay.BytesPerEntry() < kMinBlobBytes &&
+         overlay.memory_bytes() <= options.overlay_bytes / 4 * 5 && capture_token.use_count() == 1;
 }
 
 void State::Impl::KeepWritten(std::size_t count) {
-  for (; written.size() > count; written.pop_back()) {
-    writer->Discard(std::move(written.back()));
+  for (; written_overlays.size() > count; written_overlays.pop_back()) {
+    writer->Discard(std::move(written_overlays.back()));
   }
 }
 
 const Overlay::Entry* State::Impl::InWritten(std::string_view key) const {
-  for (const std::shared_ptr<const Overlay>& overlay : written) {
+  for (const std::shared_ptr<const Overlay>& overlay : written_overlays) {
     if (const Overlay::Entry* const found = overlay->Find(key)) {
       return found;
     }
@@ -136,7 +136,7 @@ bool State::Impl::TakeLastRead(std::string_view key) {
 }
 
 std::optional<std::string_view> State::Impl::Latest(std::string_view key, bool with_value) {
-  active->Settle();
+  active->ApplyPending();
   const Overlay::Entry* found = active->Find(key);
   found = found == nullptr && frozen != nullptr ? frozen->Find(key) : found;
   return (found != nullptr ? found : InDatabase(key, with_value))->value();
@@ -145,42 +145,43 @@ std::optional<std::string_view> State::Impl::Latest(std::string_view key, bool w
 std::optional<std::string> State::Impl::Get(std::string_view key, bool with_value) {
   std::optional<std::string> row = Find(key, with_value);
   last_read_key = key;
-  last_read_head = row ? std::optional(row->substr(0, sizeof(kv::HeadBytes))) : std::nullopt;
+  last_read_head =
+      row ? std::optional(row->substr(0, sizeof(kv::EncodedRecordHead))) : std::nullopt;
   return row;
 }
 
 std::optional<std::string> State::Impl::Find(std::string_view key, bool with_value) {
-  active->Settle();
+  active->ApplyPending();
   const Overlay::Entry* const newest = active->Find(key);
-  if (newest != nullptr && !newest->merges()) {
-    return TextOf(newest->value());
+  if (newest != nullptr && !newest->is_merge()) {
+    return CopyOptionalValue(newest->value());
   }
   const Overlay::Entry* const older = frozen == nullptr ? nullptr : frozen->Find(key);
-  const bool known = older != nullptr && !older->merges();
+  const bool known = older != nullptr && !older->is_merge();
   with_value = with_value && newest == nullptr && older == nullptr;  // A merge needs only the head.
-  return Merged(known ? std::nullopt : InDatabase(key, with_value)->value(), older, newest);
+  return MergeLayers(known ? std::nullopt : InDatabase(key, with_value)->value(), older, newest);
 }
 
 /// Drops the cached reads from RocksDB.
 void State::Impl::Forget() {
   if (writer != nullptr) {
-    writer->Discard(std::move(remembered));
+    writer->Discard(std::move(read_cache));
   }
-  remembered = std::make_shared<Overlay>();
+  read_cache = std::make_shared<Overlay>();
 }
 
 /// Looks up a key in RocksDB. `with_value` requires that no overlay has the key, so that the writer can't change
 /// it between the reads of record and value.
 const Overlay::Entry* State::Impl::InDatabase(std::string_view key, bool with_value) {
-  const Overlay::Entry* const found = remembered->Find(key);
+  const Overlay::Entry* const found = read_cache->Find(key);
   if (found != nullptr && !(with_value && IsSeparateRow(key, found->value().value_or("")))) {
     return found;
   }
-  if (const Overlay::Entry* const kept = InWritten(key); kept != nullptr && !kept->merges()) {
+  if (const Overlay::Entry* const kept = InWritten(key); kept != nullptr && !kept->is_merge()) {
     return kept;
   }
   std::string value(found != nullptr ? *found->value() : "");
-  const std::uint64_t before = LoadedByThisThread();
+  const std::uint64_t before = BytesLoadedByThisThread();
   const rocksdb::Status status =
       found != nullptr ? rocksdb::Status::OK() : db->Get({}, ToSlice(key), &value);
   if (!status.ok() && !status.IsNotFound()) {
@@ -189,13 +190,13 @@ const Overlay::Entry* State::Impl::InDatabase(std::string_view key, bool with_va
   if (with_value && IsSeparateRow(key, value)) {
     value = LoadRecord(nullptr, key, value);
   }
-  loaded_bytes += std::max<std::uint64_t>(LoadedByThisThread() - before, value.size());
-  if (remembered->held_bytes() + value.size() > options.read_bytes) {
+  loaded_bytes += std::max<std::uint64_t>(BytesLoadedByThisThread() - before, value.size());
+  if (read_cache->memory_bytes() + value.size() > options.read_bytes) {
     Forget();
   }
-  status.ok() ? remembered->Put(key, value) : remembered->Erase(key);
-  remembered->Settle();
-  return remembered->Find(key);
+  status.ok() ? read_cache->Put(key, value) : read_cache->Erase(key);
+  read_cache->ApplyPending();
+  return read_cache->Find(key);
 }
 
 Result<std::unique_ptr<State>> State::Open(const std::string& directory, const Options& options) {
@@ -251,7 +252,7 @@ std::optional<std::string> State::GetHead(std::string_view key) const {
 }
 
 std::optional<std::string> State::GetLatest(std::string_view key) const {
-  return TextOf(impl_->Latest(key, /*with_value=*/true));
+  return CopyOptionalValue(impl_->Latest(key, /*with_value=*/true));
 }
 
 std::size_t State::SizeOf(std::string_view key) const {
@@ -265,7 +266,7 @@ int State::LevelZeroTables() const { return LevelZeroTablesOf(impl_->db.get()); 
 std::uint64_t State::generation() const { return impl_->generation; }
 
 std::uint64_t State::GenerationOfPresent() const {
-  impl_->active->Settle();
+  impl_->active->ApplyPending();
   return impl_->generation + (impl_->active->empty() ? 0 : 1);
 }
 
@@ -274,7 +275,7 @@ bool State::WriteUpTo(std::uint64_t generation) {
     impl_->Fail("write", status);
   }
   if (impl_->generation < generation && impl_->frozen == nullptr && !impl_->in_block) {
-    impl_->active->Settle();
+    impl_->active->ApplyPending();
     impl_->Freeze();
   }
   return impl_->generation - (impl_->frozen == nullptr ? 0 : 1) >= generation;
@@ -297,13 +298,13 @@ Status State::LoadBase(const checkpoint::FileReader& base,
 
 void State::Merge(std::string_view key, const kv::RecordHead& head, std::string_view value) {
   if (!impl_->TakeLastRead(key)) {
-    kv::EncodeRecord(head, value, &impl_->encoded);
-    return impl_->active->Merge(key, impl_->encoded);
+    kv::EncodeRecord(head, value, &impl_->record_buffer);
+    return impl_->active->Merge(key, impl_->record_buffer);
   }
   // The older head is at hand, so the record is complete, and no later read has to look below it.
-  const kv::HeadBytes newer(head);
+  const kv::EncodedRecordHead newer(head);
   const kv::MergedRecord merged(impl_->last_read_head, newer.view());
-  impl_->active->Put(key, impl_->encoded.assign(merged.head()).append(value));
+  impl_->active->Put(key, impl_->record_buffer.assign(merged.head()).append(value));
 }
 
 void State::Put(std::string_view key, std::string_view value) {
@@ -320,10 +321,10 @@ void State::BeginBlock() { impl_->in_block = true; }
 
 void State::EndBlock() {
   impl_->in_block = false;
-  if (impl_->trouble->any()) {
-    impl_->Fail("write", impl_->trouble->first());
+  if (impl_->error_listener->has_error()) {
+    impl_->Fail("write", impl_->error_listener->first_error());
   }
-  impl_->active->Settle();
+  impl_->active->ApplyPending();
   const bool full = !impl_->active->empty() && impl_->Full();
   if (const rocksdb::Status status = impl_->PickUp(impl_->is_backlogged); !status.ok()) {
     impl_->Fail("write", status);
@@ -345,12 +346,12 @@ void State::SetRebuilding(bool rebuilding) {
   EndBlock();
 }
 
-void State::DeferMerges(bool defer) { impl_->writer->DeferMerges(defer); }
+void State::DeferMerges(bool defer) { impl_->writer->DeferCompactions(defer); }
 
-bool State::MayWait() const { return impl_->is_backlogged && !impl_->writer->Idle(); }
+bool State::MayWait() const { return impl_->is_backlogged && !impl_->writer->IsIdle(); }
 
 Status State::Flush() {
-  impl_->active->Settle();
+  impl_->active->ApplyPending();
   rocksdb::Status status = impl_->PickUp(true);
   if (status.ok() && !impl_->active->empty() && !impl_->in_block) {
     impl_->Freeze();
@@ -372,7 +373,7 @@ Status State::VerifyFiles(const std::function<bool(std::size_t bytes)>& goes_on)
           impl_->db.get(), impl_->options.env, TableCheck::kAllBlocks, [] { return true; })) {
     return StateFailure("verify", impl_->path, failure->status, *failure->refusals);
   }
-  const rocksdb::Status status = VerifyLargeValues(impl_->db.get(), goes_on);
+  const rocksdb::Status status = VerifyBlobFiles(impl_->db.get(), goes_on);
   return status.ok() ? Status::Ok() : StateFailure("verify", impl_->path, status, *impl_->refusals);
 }
 

@@ -14,20 +14,20 @@
 
 #include "base/common/limits.h"
 #include "storage/files/files.h"
-#include "storage/state/full_merge.h"
+#include "storage/state/full_compaction.h"
 #include "storage/state/state_impl.h"
 
 namespace cairn::storage {
 namespace {
 
 constexpr std::string_view kErasedMarker = "erased-";
-constexpr std::uint64_t kHarmlessBytes = std::uint64_t{64} << 10;
-constexpr Micros kIdleAfter = 5 * kSecond;
+constexpr std::uint64_t kMinShrinkGarbageBytes = std::uint64_t{64} << 10;
+constexpr Micros kShrinkIdleTime = 5 * kSecond;
 /// Skipping this many tombstones takes about 15 ms.
-constexpr std::uint64_t kManyTombstones = 65'536;
+constexpr std::uint64_t kTombstoneThreshold = 65'536;
 constexpr Micros kTombstonePause = 10 * kSecond;
 
-std::vector<std::string> NamesInState(const std::string& path) {
+std::vector<std::string> ListStateFiles(const std::string& path) {
   Result<std::vector<std::string>> names = ListNames(path);
   return names.ok() ? std::move(names).value() : std::vector<std::string>();
 }
@@ -64,14 +64,14 @@ StateEraser::StateEraser(State* state, Shrink shrink)
   rocksdb::DB* const db = state->impl_->db.get();
   std::uint64_t tables = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &tables);
-  if (tables + LargeValuesIn(db).all <= live_bytes_ / 4 * 5 + kHarmlessBytes) {
+  if (tables + GetBlobUsage(db).total <= live_bytes_ / 4 * 5 + kMinShrinkGarbageBytes) {
     step_ = Step::kDone;
   }
 }
 
-Slot StateEraser::LastErased(const State& state) {
+Slot StateEraser::LastErasedBase(const State& state) {
   Slot last = 0;
-  for (const std::string& name : NamesInState(state.impl_->path)) {
+  for (const std::string& name : ListStateFiles(state.impl_->path)) {
     Slot slot = 0;
     if (name.starts_with(kErasedMarker)) {
       std::from_chars(name.data() + kErasedMarker.size(), name.data() + name.size(), slot);
@@ -83,8 +83,8 @@ Slot StateEraser::LastErased(const State& state) {
 
 bool StateEraser::Poll(Micros now) {
   if (goal_ == Goal::kTombstones && step_ == Step::kDone) {
-    next_check_ = now + kTombstonePause + 20 * (now - compacts_since_);
-    step_ = Step::kDue;
+    next_check_ = now + kTombstonePause + 20 * (now - compaction_started_at_);
+    step_ = Step::kWaiting;
   }
   while (RunStep(now)) {
     step_ = static_cast<Step>(static_cast<int>(step_) + 1);
@@ -99,10 +99,12 @@ bool StateEraser::IsDue(Micros now) {
   next_check_ = now + kSecond;
   const State::Impl& state = *state_->impl_;
   if (goal_ == Goal::kTombstones) {
-    return state.skipped.count >= kManyTombstones && HasRoomToMerge(state.db.get(), false);
+    return state.skipped_tombstones.count >= kTombstoneThreshold &&
+           HasSpaceToCompact(state.db.get(), false);
   }
   // A checkpoint, the compaction and further garbage may each need the size of the live data.
-  return goal_ == Goal::kErase || state.filled_at == 0 || now >= state.filled_at + kIdleAfter ||
+  return goal_ == Goal::kErase || state.filled_at == 0 ||
+         now >= state.filled_at + kShrinkIdleTime ||
          FreeSpaceAt(state.db.get()) <= kDiskRoomBytes + 3 * live_bytes_;
 }
 
@@ -116,7 +118,7 @@ void StateEraser::CancelIfDiskIsFull() {
 bool StateEraser::RunStep(Micros now) {
   rocksdb::DB* const db = state_->impl_->db.get();
   switch (step_) {
-    case Step::kDue:
+    case Step::kWaiting:
       generation_ = state_->GenerationOfPresent();
       return IsDue(now);
     case Step::kWrite:
@@ -127,16 +129,16 @@ bool StateEraser::RunStep(Micros now) {
       old_files_ = LiveFiles(db);
       return true;
     case Step::kSnapshots:
-      compacts_since_ = now;
+      compaction_started_at_ = now;
       return goal_ == Goal::kShrink || !HasSnapshotBefore(db, sequence_);
     case Step::kTables:
       return Compact(false);
     case Step::kLargeValues: {
       // RocksDB knows the amount of garbage only after the tables are compacted.
-      const LargeValueBytes large = LargeValuesIn(db);
-      const bool collects =
-          goal_ != Goal::kTombstones && large.garbage > (goal_ == Goal::kErase ? 0 : large.all / 4);
-      if ((compaction_.valid() || collects) && !Compact(true)) {
+      const BlobUsage blobs = GetBlobUsage(db);
+      const bool should_collect = goal_ != Goal::kTombstones &&
+                                  blobs.garbage > (goal_ == Goal::kErase ? 0 : blobs.total / 4);
+      if ((compaction_.valid() || should_collect) && !Compact(true)) {
         return false;
       }
       old_files_ = UnusedFiles(db);
@@ -153,7 +155,7 @@ bool StateEraser::RunStep(Micros now) {
   return false;
 }
 
-bool StateEraser::Compact(bool moves_large_values) {
+bool StateEraser::Compact(bool rewrite_blobs) {
   rocksdb::DB* const db = state_->impl_->db.get();
   const bool is_optional = goal_ != Goal::kErase;
   if (compaction_.valid()) {
@@ -167,17 +169,18 @@ bool StateEraser::Compact(bool moves_large_values) {
       return obstacle_.empty();
     }
   }
-  if (!HasRoomToMerge(db, moves_large_values)) {
+  if (!HasSpaceToCompact(db, rewrite_blobs)) {
     obstacle_ = "it needs more free space to rewrite them";
     step_ = is_optional ? Step::kDone : step_;
     return false;
   }
   obstacle_.clear();
   old_files_ = LiveFiles(db);
-  const SkippedTombstones range =
-      goal_ == Goal::kTombstones ? std::exchange(state_->impl_->skipped, {}) : SkippedTombstones();
+  const SkippedTombstones range = goal_ == Goal::kTombstones
+                                      ? std::exchange(state_->impl_->skipped_tombstones, {})
+                                      : SkippedTombstones();
   compaction_ = std::async(std::launch::async, [=, this] {
-    const rocksdb::Status status = MergeAll(db, moves_large_values, &cancel_, range.from, range.to);
+    const rocksdb::Status status = CompactAll(db, rewrite_blobs, &cancel_, range.from, range.to);
     if (status.IsCompactionTooLarge()) {  // Another database has just set the shared limit.
       cancel_ = true;
     }
@@ -192,7 +195,7 @@ bool StateEraser::Compact(bool moves_large_values) {
 
 bool StateEraser::DeleteOldFiles() {
   rocksdb::DB* const db = state_->impl_->db.get();
-  KeepUnused(db, &old_files_);
+  RetainUnusedNames(db, &old_files_);
   if (deleter_.IsBusy()) {
     return false;
   }
@@ -215,27 +218,28 @@ bool StateEraser::SyncFolders() {
     step_ = Step::kFailed;
     return false;
   }
-  Record();
+  WriteMarker();
   return true;
 }
 
-std::string StateEraser::Files() const {
+std::string StateEraser::DescribeRemainingFiles() const {
   const std::string& path = state_->impl_->path;
-  std::vector<std::string> left;
-  std::ranges::set_intersection(NamesInState(path), old_files_, std::back_inserter(left));
-  if (left.empty()) {
+  std::vector<std::string> remaining;
+  std::ranges::set_intersection(ListStateFiles(path), old_files_, std::back_inserter(remaining));
+  if (remaining.empty()) {
     return path;
   }
-  return path + "/" + left.front() +
-         (left.size() == 1 ? ""
-                           : " and " + std::to_string(left.size() - 1) + " more in that folder");
+  return path + "/" + remaining.front() +
+         (remaining.size() == 1
+              ? ""
+              : " and " + std::to_string(remaining.size() - 1) + " more in that folder");
 }
 
 // Errors are ignored, because they only make the next start erase again.
-void StateEraser::Record() const {
+void StateEraser::WriteMarker() const {
   const std::string prefix = state_->impl_->path + "/" + std::string(kErasedMarker);
   const std::string marker = prefix + std::to_string(base_);
-  if (const Slot last = LastErased(*state_); last != 0) {
+  if (const Slot last = LastErasedBase(*state_); last != 0) {
     (void)::unlink((prefix + std::to_string(last)).c_str());
   }
   const FileDescriptor file(::open(marker.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));

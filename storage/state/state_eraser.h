@@ -51,24 +51,24 @@ class StateEraser {
   StateEraser& operator=(const StateEraser&) = delete;
 
   /// Returns the base of the last complete erasure, or 0.
-  [[nodiscard]] static Slot LastErased(const State& state);
+  [[nodiscard]] static Slot LastErasedBase(const State& state);
 
   /// Advances the work without blocking. Returns true when it is complete.
   bool Poll(Micros now = system::MonotonicNow());
   /// Poll includes this check, so call it regularly only while you don't call Poll.
   void CancelIfDiskIsFull();
   /// Returns true if Poll has postponed the start of the work.
-  [[nodiscard]] bool is_deferred() const { return step_ == Step::kDue && next_check_ != 0; }
+  [[nodiscard]] bool is_deferred() const { return step_ == Step::kWaiting && next_check_ != 0; }
   [[nodiscard]] Slot base() const { return base_; }
   /// Returns why the erasure is blocked, or an empty string. Poll retries a step that lacks space.
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
   /// Returns the first file that may still hold erased values, and the number of other such files.
-  [[nodiscard]] std::string Files() const;
+  [[nodiscard]] std::string DescribeRemainingFiles() const;
 
  private:
   enum class Goal : std::uint8_t { kErase, kShrink, kTombstones };
   enum class Step : std::uint8_t {
-    kDue,
+    kWaiting,
     kWrite,
     kSnapshots,
     kTables,
@@ -83,21 +83,21 @@ class StateEraser {
   bool RunStep(Micros now);
   bool IsDue(Micros now);
   /// Starts or polls a compaction, and returns true when it has succeeded.
-  bool Compact(bool moves_large_values);
+  bool Compact(bool rewrite_blobs);
   /// Starts or polls step 5, and returns true when it has ended.
   bool DeleteOldFiles();
   /// Starts or polls step 6, and returns true when it has succeeded.
   bool SyncFolders();
-  void Record() const;
+  void WriteMarker() const;
 
   State* const state_;
   const Goal goal_ = Goal::kErase;
   const Slot base_ = 0;
   const std::uint64_t live_bytes_ = 0;
   std::uint64_t generation_ = 0;
-  Step step_ = Step::kDue;
+  Step step_ = Step::kWaiting;
   Micros next_check_ = 0;  // When IsDue checks again.
-  Micros compacts_since_ = 0;
+  Micros compaction_started_at_ = 0;
   std::uint64_t sequence_ = 0;  // RocksDB's sequence number after step 1.
   FileNames old_files_;         // The files that the current step is to remove.
   std::string obstacle_;

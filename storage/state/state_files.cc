@@ -15,14 +15,14 @@
 namespace cairn::storage {
 namespace {
 
-constexpr int kFilesToMerge = 3;
-constexpr int kFilesToMergeInARebuild = 12;
-constexpr std::size_t kVerifiedAtATime = std::size_t{4} << 20;
+constexpr int kStateCompactionTrigger = 3;
+constexpr int kRebuildCompactionTrigger = 12;
+constexpr std::size_t kBlobVerifyChunkBytes = std::size_t{4} << 20;
 /// A compaction collects at most a quarter of the blob files, in steps of 1 / kBlobGcSteps.
-constexpr std::uint64_t kSteps = 64;
-constexpr std::uint64_t kMostSteps = 16;
+constexpr std::uint64_t kBlobGcSteps = 64;
+constexpr std::uint64_t kMaxBlobGcSteps = 16;
 /// Larger than any overlay, because a flush must not split an overlay (state_writer.h).
-constexpr std::size_t kMoreThanAnOverlay = std::size_t{256} << 20;
+constexpr std::size_t kStateWriteBufferBytes = std::size_t{256} << 20;
 
 /// Bytes of the records that merges on this thread replaced. RocksDB counts only compressed sizes.
 thread_local std::uint64_t replaced_bytes = 0;
@@ -39,7 +39,7 @@ void MergeRecords(std::optional<std::string_view> oldest, const std::vector<rock
   merged->append(value);
 }
 
-class RecordMerge final : public rocksdb::MergeOperator {
+class RecordMergeOperator final : public rocksdb::MergeOperator {
  public:
   bool FullMergeV2(const MergeOperationInput& input, MergeOperationOutput* output) const override {
     const rocksdb::Slice* const oldest = input.existing_value;
@@ -69,37 +69,37 @@ struct IgnoreLogs final : rocksdb::WalFilter {
 
 }  // namespace
 
-void BackgroundTrouble::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
-                                          rocksdb::Status* error) {
+void StateErrorListener::OnBackgroundError(rocksdb::BackgroundErrorReason /*reason*/,
+                                           rocksdb::Status* error) {
   const std::lock_guard<std::mutex> lock(mutex_);
-  if (!any()) {
-    first_ = *error;
-    any_.store(true, std::memory_order_release);
+  if (!has_error()) {
+    first_error_ = *error;
+    has_error_.store(true, std::memory_order_release);
   }
 }
 
-rocksdb::Status BackgroundTrouble::first() const {
+rocksdb::Status StateErrorListener::first_error() const {
   const std::lock_guard<std::mutex> lock(mutex_);
-  return first_;
+  return first_error_;
 }
 
 rocksdb::Options StateOptions(rocksdb::Env* env,
-                              const std::shared_ptr<BackgroundTrouble>& trouble) {
-  rocksdb::Options options = BaseOptions({.write_buffer_bytes = kMoreThanAnOverlay,
+                              const std::shared_ptr<StateErrorListener>& listener) {
+  rocksdb::Options options = BaseOptions({.write_buffer_bytes = kStateWriteBufferBytes,
                                           .block_cache_bytes = std::size_t{8} << 20,
                                           .bloom_filter = true});
   if (env != nullptr) {
     options.env = env;
   }
-  options.merge_operator = std::make_shared<RecordMerge>();
-  options.listeners.push_back(trouble);
+  options.merge_operator = std::make_shared<RecordMergeOperator>();
+  options.listeners.push_back(listener);
   static auto* const ignore_logs = new IgnoreLogs;  // A database may stay open until the exit.
   options.wal_filter = ignore_logs;
   options.avoid_flush_during_shutdown = true;
   // Each overlay becomes a file over the whole key range, so it always lands in level 0. While the
   // other data is small, it is one sorted run, which every compaction rewrites. So it pays to wait
   // for a few overlays, and only the waiting files waste space.
-  options.level0_file_num_compaction_trigger = kFilesToMerge;
+  options.level0_file_num_compaction_trigger = kStateCompactionTrigger;
   options.level_compaction_dynamic_level_bytes = true;
   options.max_bytes_for_level_base = std::uint64_t{256} << 20;
   options.target_file_size_base = std::uint64_t{16} << 20;
@@ -108,7 +108,7 @@ rocksdb::Options StateOptions(rocksdb::Env* env,
   options.strict_bytes_per_sync = true;
   options.enable_blob_files = true;
   options.blob_compression_type = options.compression;
-  options.min_blob_size = kLargeValue;
+  options.min_blob_size = kMinBlobBytes;
   options.blob_file_size = std::uint64_t{64} << 20;
   return options;
 }
@@ -124,18 +124,18 @@ rocksdb::Status RemoveEmptyLogs(rocksdb::Env* env, const std::string& path) {
   return status;
 }
 
-rocksdb::Status SetMerging(rocksdb::DB* db, bool rebuilding) {
-  const int files = rebuilding ? kFilesToMergeInARebuild : kFilesToMerge;
+rocksdb::Status SetCompactionTrigger(rocksdb::DB* db, bool rebuilding) {
+  const int files = rebuilding ? kRebuildCompactionTrigger : kStateCompactionTrigger;
   return db->SetOptions({{"level0_file_num_compaction_trigger", std::to_string(files)}});
 }
 
-double PartToCollect(const LargeValueBytes& bytes) {
-  if (bytes.garbage <= 2 * (bytes.all - bytes.garbage)) {
+double BlobGcCutoff(const BlobUsage& bytes) {
+  if (bytes.garbage <= 2 * (bytes.total - bytes.garbage)) {
     return 0;
   }
-  const std::uint64_t room = bytes.free - std::min(bytes.free, kDiskFloorBytes);
-  const std::uint64_t steps = std::min(kMostSteps, kSteps * room / bytes.all);
-  return static_cast<double>(steps) / kSteps;
+  const std::uint64_t usable = bytes.free - std::min(bytes.free, kDiskFloorBytes);
+  const std::uint64_t steps = std::min(kMaxBlobGcSteps, kBlobGcSteps * usable / bytes.total);
+  return static_cast<double>(steps) / kBlobGcSteps;
 }
 
 std::uint64_t FreeSpaceAt(rocksdb::DB* db) {
@@ -143,54 +143,54 @@ std::uint64_t FreeSpaceAt(rocksdb::DB* db) {
   return db->GetEnv()->GetFreeSpace(db->GetName(), &bytes).ok() ? bytes : 0;
 }
 
-LargeValueBytes LargeValuesIn(rocksdb::DB* db) {
-  LargeValueBytes bytes;
-  db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &bytes.all);
+BlobUsage GetBlobUsage(rocksdb::DB* db) {
+  BlobUsage bytes;
+  db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &bytes.total);
   db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileGarbageSize, &bytes.garbage);
   bytes.free = FreeSpaceAt(db);
   return bytes;
 }
 
-rocksdb::Status SetCollecting(rocksdb::DB* db) {
-  const double part = PartToCollect(LargeValuesIn(db));
+rocksdb::Status UpdateBlobGc(rocksdb::DB* db) {
+  const double cutoff = BlobGcCutoff(GetBlobUsage(db));
   const rocksdb::Options now = db->GetOptions();
   const double before =
       now.enable_blob_garbage_collection ? now.blob_garbage_collection_age_cutoff : 0;
-  return part == before
+  return cutoff == before
              ? rocksdb::Status::OK()
-             : db->SetOptions({{"enable_blob_garbage_collection", part > 0 ? "true" : "false"},
-                               {"blob_garbage_collection_age_cutoff", std::to_string(part)}});
+             : db->SetOptions({{"enable_blob_garbage_collection", cutoff > 0 ? "true" : "false"},
+                               {"blob_garbage_collection_age_cutoff", std::to_string(cutoff)}});
 }
 
-rocksdb::Status VerifyLargeValues(rocksdb::DB* db,
-                                  const std::function<bool(std::size_t bytes)>& goes_on) {
+rocksdb::Status VerifyBlobFiles(rocksdb::DB* db,
+                                const std::function<bool(std::size_t bytes)>& on_progress) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   rocksdb::Status status;
   // RocksDB verifies a blob when it reads it. Each chunk uses a new iterator, because an iterator
   // pins all current files.
-  std::uint64_t large = 0;
-  db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &large);
+  std::uint64_t blob_bytes = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &blob_bytes);
   std::string next;
-  for (bool more = large > 0; status.ok() && more;) {
-    const std::unique_ptr<rocksdb::Iterator> at(db->NewIterator(options));
+  for (bool more = blob_bytes > 0; status.ok() && more;) {
+    const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(options));
     std::size_t bytes = 0;
-    for (at->Seek(next); at->Valid() && bytes < kVerifiedAtATime; at->Next()) {
-      bytes += at->key().size() + at->value().size();
+    for (it->Seek(next); it->Valid() && bytes < kBlobVerifyChunkBytes; it->Next()) {
+      bytes += it->key().size() + it->value().size();
     }
-    status = at->status();
-    next = at->Valid() ? at->key().ToString() : std::string();
-    more = goes_on(bytes) && !next.empty();
+    status = it->status();
+    next = it->Valid() ? it->key().ToString() : std::string();
+    more = on_progress(bytes) && !next.empty();
   }
   return status;
 }
 
-std::uint64_t LoadedByThisThread() {
+std::uint64_t BytesLoadedByThisThread() {
   return rocksdb::get_perf_context()->block_read_byte + replaced_bytes;
 }
 
 Status StateFailure(const char* what, const std::string& path, const rocksdb::Status& status,
-                    const Refusals& refusals) {
+                    const IoErrors& refusals) {
   const std::string begin = std::string("could not ") + what + " the state " + path +
                             ": RocksDB says \"" + status.ToString() + "\". ";
   if (IsDamage(status, refusals)) {

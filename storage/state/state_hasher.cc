@@ -12,7 +12,7 @@ namespace cairn::storage {
 namespace {
 
 /// The thread pauses after this many bytes: a millisecond or two of work on small rows.
-constexpr std::size_t kHashedBetweenRests = std::size_t{128} << 10;
+constexpr std::size_t kHashedBytesPerPause = std::size_t{128} << 10;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ std::optional<Result<std::uint64_t>> StateHasher::Poll() {
   if (worker_.started()) {
     return worker_.IsBusy() ? std::nullopt : digest_;
   }
-  if (frozen_->CopySome()) {
+  if (frozen_->CopyStep()) {
     if (!worker_.Start()) {
       return Status::Other("the system refuses another thread.");
     }
@@ -31,18 +31,18 @@ std::optional<Result<std::uint64_t>> StateHasher::Poll() {
 
 void StateHasher::Run() {
   std::size_t unpaced = 0;
-  Micros began = system::ThreadTime();
+  Micros began = system::ThreadCpuTime();
   const std::optional<std::uint64_t> digest = kv::DigestState(*frozen_, [&](std::size_t bytes) {
-    if (unpaced += bytes; unpaced < kHashedBetweenRests) {
+    if (unpaced += bytes; unpaced < kHashedBytesPerPause) {
       return true;
     }
     bytes_ += unpaced;
-    const Micros took = system::ThreadTime() - began;
+    const Micros took = system::ThreadCpuTime() - began;
     began += took;
-    const std::chrono::duration<double> rest(
+    const std::chrono::duration<double> delay(
         std::max(static_cast<double>(std::exchange(unpaced, 0)) / kScrubFirstBytesASecond,
                  static_cast<double>(3 * took) / kSecond));
-    return stopped_.wait_for(rest) == std::future_status::timeout;
+    return stopped_.wait_for(delay) == std::future_status::timeout;
   });
   if (!frozen_->status().ok()) {
     digest_ = frozen_->status();

@@ -26,22 +26,22 @@ struct SkippedTombstones {
 struct State::Impl {
   std::string path;  // Absolute.
   Options options;
-  std::shared_ptr<BackgroundTrouble> trouble = std::make_shared<BackgroundTrouble>();
-  std::shared_ptr<Refusals> refusals = std::make_shared<Refusals>();
+  std::shared_ptr<StateErrorListener> error_listener = std::make_shared<StateErrorListener>();
+  std::shared_ptr<IoErrors> refusals = std::make_shared<IoErrors>();
   std::unique_ptr<rocksdb::Env> env;  // Declared before the database, which it must outlive.
   std::unique_ptr<rocksdb::DB> db;
   std::unique_ptr<StateWriter> writer;  // Null if read-only.
   std::shared_ptr<Overlay> active;
   std::shared_ptr<const Overlay> frozen;  // Null, or the overlay that the writer is writing.
   /// Caches reads from RocksDB, including absent keys. Cleared whenever an overlay is written.
-  std::shared_ptr<Overlay> remembered = std::make_shared<Overlay>();
-  std::deque<std::shared_ptr<const Overlay>> written;  // A cache, newest first.
+  std::shared_ptr<Overlay> read_cache = std::make_shared<Overlay>();
+  std::deque<std::shared_ptr<const Overlay>> written_overlays;  // A cache, newest first.
   const std::shared_ptr<const void> capture_token = std::make_shared<int>();  // See FrozenState.
   /// The key that Get read last, and the start of its value. A write to the key clears this field.
   std::string last_read_key;
   std::optional<std::string> last_read_head;
-  std::string encoded;  // Reused by Merge to avoid allocations.
-  mutable SkippedTombstones skipped;
+  std::string record_buffer;  // Reused by Merge to avoid allocations.
+  mutable SkippedTombstones skipped_tombstones;
   std::uint64_t generation = 0;
   Micros filled_at = 0;  // Monotonic time at which an overlay was last full; 0 in a rebuild.
   bool rebuilding = false;
@@ -74,7 +74,7 @@ struct State::Impl {
   bool TakeLastRead(std::string_view key);
   [[nodiscard]] std::string Scan(const StateLayers& layers, std::string_view from,
                                  std::string_view to, const Visit& visit, const Some& how) const;
-  [[nodiscard]] StateLayers Present() const;
+  [[nodiscard]] StateLayers CurrentLayers() const;
 };
 
 }  // namespace cairn::storage

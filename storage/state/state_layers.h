@@ -13,24 +13,24 @@ namespace cairn::storage {
 
 struct StateLayers {
   const Overlay* active = nullptr;
-  const Overlay* frozen = nullptr;                 ///< May be null.
-  Overlay::Mark mark = Overlay::Cursor::kPresent;  ///< The active overlay is read at this mark.
-  const rocksdb::Snapshot* written = nullptr;      ///< Null means RocksDB's current data.
+  const Overlay* frozen = nullptr;                ///< May be null.
+  Overlay::Mark mark = Overlay::Cursor::kLatest;  ///< The active overlay is read at this mark.
+  const rocksdb::Snapshot* snapshot = nullptr;    ///< Null means RocksDB's current data.
   /// Describes `snapshot`, with or without the frozen overlay; no tally that spans a key of an
   /// overlay is used. May be null.
   const Tallies* tallies = nullptr;
 };
 
-[[nodiscard]] std::optional<std::string> TextOf(std::optional<std::string_view> value);
+[[nodiscard]] std::optional<std::string> CopyOptionalValue(std::optional<std::string_view> value);
 /// Returns a key's value, given its record in RocksDB and its overlay entries, which may be null.
-[[nodiscard]] std::optional<std::string> Merged(std::optional<std::string_view> written,
-                                                const Overlay::Entry* frozen,
-                                                const Overlay::Entry* active);
+[[nodiscard]] std::optional<std::string> MergeLayers(std::optional<std::string_view> stored,
+                                                     const Overlay::Entry* frozen,
+                                                     const Overlay::Entry* active);
 /// Implements kv::TableView::ScanSome, and sets `resume_key` if the scan stops early. Calls
 /// `how.take` only if `layers` has tallies. Returns RocksDB's error, if any.
 [[nodiscard]] rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers,
                                          std::string_view from, std::string_view to,
                                          const kv::TableView::Visit& visit,
-                                         const kv::TableView::Some& how, std::string* rest);
+                                         const kv::TableView::Some& how, std::string* resume_key);
 
 }  // namespace cairn::storage

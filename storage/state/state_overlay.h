@@ -40,7 +40,7 @@ class Overlay {
    public:
     [[nodiscard]] std::string_view key() const { return {Bytes(), key_bytes_}; }
     /// Returns true if the value must be merged with the key's older record (core/kv/record.h).
-    [[nodiscard]] bool merges() const { return merges_; }
+    [[nodiscard]] bool is_merge() const { return is_merge_; }
     /// Returns nothing if the key is erased.
     [[nodiscard]] std::optional<std::string_view> value() const {
       return erased_ ? std::nullopt
@@ -56,21 +56,23 @@ class Overlay {
 
     std::uint32_t key_bytes_ = 0;
     std::uint32_t value_bytes_ = 0;
-    std::uint32_t room_ = 0;  // Bytes allocated for the value.
-    Mark marks_ = 0;          // The number of marks at the entry's last change.
+    std::uint32_t capacity_ = 0;  // Bytes allocated for the value.
+    Mark marks_ = 0;              // The number of marks at the entry's last change.
     bool erased_ = false;
-    bool merges_ = false;
+    bool is_merge_ = false;
     bool is_replaced_ = false;  // A newer entry has the key.
   };
 
   /// Set `sort_eagerly` if the overlay will probably be scanned.
-  explicit Overlay(bool sorts = false);
+  explicit Overlay(bool sort_eagerly = false);
 
-  void Put(std::string_view key, std::string_view value) { Note(key, value, Change::kPut); }
-  void Merge(std::string_view key, std::string_view record) { Note(key, record, Change::kMerge); }
-  void Erase(std::string_view key) { Note(key, {}, Change::kErase); }
+  void Put(std::string_view key, std::string_view value) { Enqueue(key, value, Change::kPut); }
+  void Merge(std::string_view key, std::string_view record) {
+    Enqueue(key, record, Change::kMerge);
+  }
+  void Erase(std::string_view key) { Enqueue(key, {}, Change::kErase); }
   /// Applies the changes that Put, Merge and Erase have queued. All functions below require that.
-  void Settle();
+  void ApplyPending();
 
   /// Sets a mark after all applied changes, and returns it.
   Mark SetMark() { return marks_++; }
@@ -80,7 +82,7 @@ class Overlay {
   /// Returns all entries, sorted by key.
   [[nodiscard]] std::vector<const Entry*> Sorted() const;
   /// Returns the entries of one shard, unordered. A key is in the same shard of every overlay.
-  [[nodiscard]] std::vector<const Entry*> InShard(std::size_t shard) const;
+  [[nodiscard]] std::vector<const Entry*> ShardEntries(std::size_t shard) const;
   /// Returns a copy of the entries as they were at the mark. Like Sorted, it may run concurrently
   /// with a cursor on another thread, as long as the overlay does not change.
   [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
@@ -88,12 +90,12 @@ class Overlay {
   void CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const;
 
   /// Returns true if a cursor has been opened on this overlay.
-  [[nodiscard]] bool was_walked() const { return was_walked_; }
+  [[nodiscard]] bool was_scanned() const { return was_scanned_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::size_t size() const { return count_; }
-  [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
+  [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
   /// Returns the average memory of an entry, or 0 if there is none.
-  [[nodiscard]] std::size_t BytesPerEntry() const { return empty() ? 0 : held_bytes_ / count_; }
+  [[nodiscard]] std::size_t BytesPerEntry() const { return empty() ? 0 : memory_bytes_ / count_; }
   /// Returns the bytes of all changes, including repeated changes of a key: the cost of a replay.
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }
 
@@ -101,29 +103,28 @@ class Overlay {
   /// `to` means no bound. The overlay must not change meanwhile. A null overlay counts as empty.
   class Cursor {
    public:
-    static constexpr Mark kPresent = ~Mark{0};
-    Cursor(const Overlay* overlay, std::string_view from, std::string_view to,
-           Mark mark = kPresent);
+    static constexpr Mark kLatest = ~Mark{0};
+    Cursor(const Overlay* overlay, std::string_view from, std::string_view to, Mark mark = kLatest);
 
     /// Returns null at the end.
-    [[nodiscard]] const Entry* at() const { return at_; }
+    [[nodiscard]] const Entry* current() const { return current_; }
     [[nodiscard]] bool IsAt(std::string_view key) const {
-      return at() != nullptr && at()->key() == key;
+      return current() != nullptr && current()->key() == key;
     }
     void Next();
 
    private:
-    using Piece = std::span<const Entry* const>;
-    [[nodiscard]] const Entry* First() const;
-    void Look();
-    void Drop();
+    using Span = std::span<const Entry* const>;
+    [[nodiscard]] const Entry* Peek() const;
+    void SeekVisible();
+    void Pop();
 
     const Overlay* overlay_;
     Mark mark_;
     // Two min-heaps, ordered by key.
-    std::vector<const Entry*> loose_;
-    std::vector<Piece> pieces_;  // No span is empty.
-    const Entry* at_ = nullptr;
+    std::vector<const Entry*> unsorted_entries_;
+    std::vector<Span> spans_;  // No span is empty.
+    const Entry* current_ = nullptr;
   };
 
  private:
@@ -131,17 +132,17 @@ class Overlay {
   /// Sorted entries. A run may point to a replaced entry, whose key is still valid.
   using Run = std::vector<const Entry*>;
 
-  struct Place {
+  struct Bucket {
     std::size_t hash = 0;
     Entry* entry = nullptr;
   };
 
   struct Shard {
-    std::vector<Place> places;  // Open addressing; the size is a power of two.
-    std::size_t room = 0;       // The insertions left before the shard grows.
+    std::vector<Bucket> buckets;  // Open addressing; the size is a power of two.
+    std::size_t growth_left = 0;  // The insertions left before the shard grows.
   };
 
-  struct Noted {
+  struct PendingChange {
     std::size_t hash = 0;
     std::size_t offset = 0;  // Into pending_bytes_: the key, then the value.
     std::size_t key_bytes = 0;
@@ -149,42 +150,42 @@ class Overlay {
     Change change = Change::kPut;
   };
 
-  void Note(std::string_view key, std::string_view value, Change change);
+  void Enqueue(std::string_view key, std::string_view value, Change change);
   /// Queues a copy of another overlay's entry, unless it is null.
-  void NoteCopy(const Entry* entry);
-  void Make(const Noted& noted);
+  void EnqueueCopy(const Entry* entry);
+  void Apply(const PendingChange& pending);
   [[nodiscard]] static std::size_t ShardOf(std::size_t hash) {
     return hash >> (8 * sizeof(hash) - kShardBits);
   }
-  [[nodiscard]] std::size_t PlaceOf(std::string_view key, std::size_t hash) const;
+  [[nodiscard]] std::size_t FindBucket(std::string_view key, std::size_t hash) const;
   Entry* Write(std::string_view key, std::size_t hash, std::string_view head,
                std::string_view value, std::size_t spare);
   [[nodiscard]] const Entry* Find(std::string_view key, std::size_t hash) const;
   [[nodiscard]] const Entry* AtMark(const Entry* entry, Mark mark) const;
-  void Order() const;
-  Entry* EntryFor(std::string_view key, std::size_t hash, std::size_t value_bytes,
-                  std::size_t spare);
-  Entry* NewEntry(std::string_view key, std::size_t room);
+  void SortBatch() const;
+  Entry* FindOrCreate(std::string_view key, std::size_t hash, std::size_t value_bytes,
+                      std::size_t spare);
+  Entry* NewEntry(std::string_view key, std::size_t capacity);
   void Grow(std::size_t index);
   char* Allocate(std::size_t bytes);
 
   std::array<Shard, kShards> shards_;
-  std::vector<Noted> noted_;
-  std::string noted_bytes_;
+  std::vector<PendingChange> pending_;
+  std::string pending_bytes_;
   std::size_t count_ = 0;
   Mark marks_ = 0;
   // Maps an entry to its version before a mark.
-  std::unordered_map<const Entry*, const Entry*> before_;
+  std::unordered_map<const Entry*, const Entry*> old_versions_;
   // For cursors: each entry is in `runs_` or `unsorted_`. Only the thread that changes the overlay,
   // or the single thread that scans it, uses these members.
   mutable std::vector<Run> runs_;
   mutable std::vector<const Entry*> unsorted_;
-  mutable bool was_walked_ = false;
-  bool sorts_ = false;
-  std::vector<std::unique_ptr<char[]>> pieces_;
+  mutable bool was_scanned_ = false;
+  bool sort_eagerly_ = false;
+  std::vector<std::unique_ptr<char[]>> chunks_;
   char* free_ = nullptr;  // Points into the last shared chunk.
   std::size_t free_bytes_ = 0;
-  std::size_t held_bytes_ = 0;
+  std::size_t memory_bytes_ = 0;
   std::size_t changed_bytes_ = 0;
 };
 

@@ -18,10 +18,10 @@ class State::Kept final : public kv::TableView {
         active_(impl->active),
         frozen_(impl->frozen),
         mark_(impl->active->SetMark()),
-        written_(impl->db->GetSnapshot()),
+        snapshot_(impl->db->GetSnapshot()),
         tallies_(impl->writer->tallies()) {}
   ~Kept() override {
-    impl_->db->ReleaseSnapshot(written_);
+    impl_->db->ReleaseSnapshot(snapshot_);
     impl_->writer->Discard(std::move(active_));
     impl_->writer->Discard(std::move(frozen_));
   }
@@ -37,43 +37,43 @@ class State::Kept final : public kv::TableView {
   }
   [[nodiscard]] std::string LoadRecord(std::string_view key,
                                        std::string_view record) const override {
-    return impl_->LoadRecord(written_, key, record);
+    return impl_->LoadRecord(snapshot_, key, record);
   }
 
  private:
   [[nodiscard]] StateLayers Layers() const {
-    impl_->active->Settle();
-    return {active_.get(), frozen_.get(), mark_, written_, tallies_.get()};
+    impl_->active->ApplyPending();
+    return {active_.get(), frozen_.get(), mark_, snapshot_, tallies_.get()};
   }
 
   Impl* impl_;
   std::shared_ptr<const Overlay> active_;
   std::shared_ptr<const Overlay> frozen_;
   Overlay::Mark mark_;
-  const rocksdb::Snapshot* written_;
+  const rocksdb::Snapshot* snapshot_;
   std::shared_ptr<const Tallies> tallies_;
 };
 
-StateLayers State::Impl::Present() const {
-  active->Settle();
+StateLayers State::Impl::CurrentLayers() const {
+  active->ApplyPending();
   return {.active = active.get(), .frozen = frozen.get()};
 }
 
 std::string State::Impl::Scan(const StateLayers& layers, std::string_view from, std::string_view to,
                               const Visit& visit, const Some& how) const {
-  std::string rest;
-  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, how, &rest);
+  std::string resume_key;
+  const rocksdb::Status status = ScanLayers(db.get(), layers, from, to, visit, how, &resume_key);
   if (!status.ok()) {
     Fail("read", status);
   }
-  if (!rest.empty()) {
-    if (skipped.count == 0 || from < skipped.from) {
-      skipped.from = from;
+  if (!resume_key.empty()) {
+    if (skipped_tombstones.count == 0 || from < skipped_tombstones.from) {
+      skipped_tombstones.from = from;
     }
-    skipped.to = std::max(skipped.to, rest);
-    skipped.count += how.most_erased;
+    skipped_tombstones.to = std::max(skipped_tombstones.to, resume_key);
+    skipped_tombstones.count += how.most_erased;
   }
-  return rest;
+  return resume_key;
 }
 
 std::string State::Impl::LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,
@@ -95,7 +95,7 @@ void State::Scan(std::string_view from, std::string_view to, const Visit& visit)
 
 std::string State::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
                             const Some& how) const {
-  StateLayers layers = impl_->Present();
+  StateLayers layers = impl_->CurrentLayers();
   const auto tallies = how.take && impl_->writer != nullptr ? impl_->writer->tallies() : nullptr;
   layers.tallies = tallies.get();
   return impl_->Scan(layers, from, to, visit, how);
@@ -103,7 +103,7 @@ std::string State::ScanSome(std::string_view from, std::string_view to, const Vi
 
 std::unique_ptr<const kv::TableView> State::Snapshot() {
   CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
-  impl_->active->Settle();
+  impl_->active->ApplyPending();
   return std::make_unique<Kept>(impl_.get());
 }
 

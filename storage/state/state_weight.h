@@ -24,9 +24,9 @@ class StateWeight {
   explicit StateWeight(const State* state) : state_(state) {}
 
   /// Runs a short part of step 1, on the thread that uses the state. Returns true when done.
-  [[nodiscard]] bool NoteSome();
+  [[nodiscard]] bool ScanOverlays();
   /// Runs a few megabytes of step 2, on any thread. Returns true when done. Requires: step 1 ended.
-  [[nodiscard]] bool ReadSome();
+  [[nodiscard]] bool ScanDatabase();
   /// Returns the size after step 2, or nothing if a read failed. The scrub reports any damage.
   [[nodiscard]] std::optional<std::uint64_t> bytes() const {
     return has_failed_ ? std::nullopt : std::optional(bytes_);
@@ -39,8 +39,8 @@ class StateWeight {
 
   const State* state_;
   std::size_t shard_ = 0;
-  std::vector<std::size_t> noted_;
-  std::string next_;  // Where ScanDatabase continues.
+  std::vector<std::size_t> overlay_key_hashes_;
+  std::string next_key_;  // Where ScanDatabase continues.
   std::uint64_t bytes_ = 0;
   std::uint64_t keys_ = 0;
   bool has_failed_ = false;

@@ -10,29 +10,30 @@
 #include "rocksdb/snapshot.h"
 #include "rocksdb/sst_file_writer.h"
 #include "rocksdb/write_batch.h"
-#include "storage/state/full_merge.h"
+#include "storage/state/full_compaction.h"
 #include "storage/state/separate_values.h"
 #include "storage/state/state_files.h"
 
 namespace cairn::storage {
 namespace {
 
-rocksdb::Status WriteFile(rocksdb::DB* db, const std::string& file, const Overlay& overlay) {
+rocksdb::Status WriteOverlayTable(rocksdb::DB* db, const std::string& file,
+                                  const Overlay& overlay) {
   const rocksdb::Options options = db->GetOptions();
   // Keep the pages in the cache: they are read at once, and again by the next compaction.
   rocksdb::SstFileWriter writer(rocksdb::EnvOptions(options), options, db->DefaultColumnFamily(),
                                 /*invalidate_page_cache=*/false);
-  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
-    return !value   ? writer.Delete(key)
-           : merges ? writer.Merge(key, *value)
-                    : writer.Put(key, *value);
+  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool is_merge) {
+    return !value     ? writer.Delete(key)
+           : is_merge ? writer.Merge(key, *value)
+                      : writer.Put(key, *value);
   };
   rocksdb::Status status = writer.Open(file);
   status = status.ok() ? EncodeOverlay(db, overlay, add) : status;
   return status.ok() ? writer.Finish() : status;
 }
 
-rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
+rocksdb::Status IngestOverlayTable(rocksdb::DB* db, const std::string& file) {
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;
   // The file is not changed after it was synced; its sequence number is in the manifest.
@@ -42,26 +43,26 @@ rocksdb::Status TakeIn(rocksdb::DB* db, const std::string& file) {
   options.verify_checksums_before_ingest = true;
   // Without a snapshot, the first file would leave the sequence number at 0, and a compaction would
   // not preserve the data of a later snapshot with that number.
-  const rocksdb::ManagedSnapshot forces_a_number(db);
+  const rocksdb::ManagedSnapshot snapshot(db);
   return db->IngestExternalFile({file}, options);
 }
 
 /// Writes the overlay with a flush, which puts large values into blob files. Compactions leave
 /// those values untouched, so a large record is merged with its predecessor here.
-rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
+rocksdb::Status WriteByFlush(rocksdb::DB* db, const Overlay& overlay) {
   // One batch, because a compaction on another thread may flush at any moment (state_eraser.h).
-  rocksdb::WriteBatch batch(overlay.held_bytes());
-  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool merges) {
-    if (!merges || value->size() < kLargeRecord) {
-      return !value   ? batch.Delete(key)
-             : merges ? batch.Merge(key, *value)
-                      : batch.Put(key, *value);
+  rocksdb::WriteBatch batch(overlay.memory_bytes());
+  const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool is_merge) {
+    if (!is_merge || value->size() < kMinLargeRecordBytes) {
+      return !value     ? batch.Delete(key)
+             : is_merge ? batch.Merge(key, *value)
+                        : batch.Put(key, *value);
     }
     rocksdb::PinnableSlice older;  // Records are this large only before cluster version 5.
     const rocksdb::Status read = db->Get({}, db->DefaultColumnFamily(), key, &older);
     const kv::MergedRecord merged(read.ok() ? std::optional(older.ToStringView()) : std::nullopt,
                                   *value);
-    return read.ok() || read.IsNotFound() ? batch.Put(key, merged.Text()) : read;
+    return read.ok() || read.IsNotFound() ? batch.Put(key, merged.ToString()) : read;
   };
   rocksdb::Status status = EncodeOverlay(db, overlay, add);
   rocksdb::WriteOptions unlogged;
@@ -71,32 +72,32 @@ rocksdb::Status FlushOut(rocksdb::DB* db, const Overlay& overlay) {
   return status.ok() ? db->Flush({}) : status;
 }
 
-rocksdb::Status IngestOut(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
-  rocksdb::Status status = RemoveIncoming(db->GetEnv(), path);
+rocksdb::Status WriteByIngestion(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
+  rocksdb::Status status = RemoveIncomingFile(db->GetEnv(), path);
   if (status.ok()) {
-    status = WriteFile(db, IncomingFile(path), overlay);
+    status = WriteOverlayTable(db, IncomingFilePath(path), overlay);
   }
-  return status.ok() ? TakeIn(db, IncomingFile(path)) : status;
+  return status.ok() ? IngestOverlayTable(db, IncomingFilePath(path)) : status;
 }
 
-rocksdb::Status WriteOut(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
+rocksdb::Status WriteOverlay(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
   bool separates = false;
-  rocksdb::Status status = SeparatesValues(db, overlay, &separates);
-  const std::size_t large = separates ? kLargeSeparateValue : kLargeValue;
-  if (status.ok() && db->GetOptions().min_blob_size != large) {
-    status = db->SetOptions({{"min_blob_size", std::to_string(large)}});
+  rocksdb::Status status = UsesSeparateValues(db, overlay, &separates);
+  const std::size_t min_blob_bytes = separates ? kMinSeparateBlobBytes : kMinBlobBytes;
+  if (status.ok() && db->GetOptions().min_blob_size != min_blob_bytes) {
+    status = db->SetOptions({{"min_blob_size", std::to_string(min_blob_bytes)}});
   }
   if (status.ok()) {
-    status =
-        overlay.BytesPerEntry() >= large ? FlushOut(db, overlay) : IngestOut(db, path, overlay);
+    status = overlay.BytesPerEntry() >= min_blob_bytes ? WriteByFlush(db, overlay)
+                                                       : WriteByIngestion(db, path, overlay);
   }
   if (status.ok()) {
     LimitLevelZero(db);
   }
-  return status.ok() ? SetCollecting(db) : status;
+  return status.ok() ? UpdateBlobGc(db) : status;
 }
 
-std::uint64_t VersionOfFiles(rocksdb::DB* db) {
+std::uint64_t SuperVersionNumber(rocksdb::DB* db) {
   std::uint64_t version = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version);
   return version;
@@ -104,10 +105,10 @@ std::uint64_t VersionOfFiles(rocksdb::DB* db) {
 
 }  // namespace
 
-std::string IncomingFile(const std::string& path) { return path + "/overlay.sst"; }
+std::string IncomingFilePath(const std::string& path) { return path + "/overlay.sst"; }
 
-rocksdb::Status RemoveIncoming(rocksdb::Env* env, const std::string& path) {
-  const std::string file = IncomingFile(path);
+rocksdb::Status RemoveIncomingFile(rocksdb::Env* env, const std::string& path) {
+  const std::string file = IncomingFilePath(path);
   const rocksdb::Status exists = env->FileExists(file);
   if (exists.IsNotFound()) {
     return rocksdb::Status::OK();
@@ -121,49 +122,49 @@ StateWriter::StateWriter(rocksdb::DB* db, std::string path) : db_(db), path_(std
 }
 
 void StateWriter::Start(std::shared_ptr<const Overlay> frozen) {
-  CAIRN_CHECK(Idle(), "one overlay is written at a time");
+  CAIRN_CHECK(IsIdle(), "one overlay is written at a time");
   const auto result = std::make_shared<std::promise<rocksdb::Status>>();
-  written_ = result->get_future();
+  write_result_ = result->get_future();
   worker_.Post([this, result, overlay = std::move(frozen)] {
-    error_ = error_.ok() ? WriteOut(db_, path_, *overlay) : error_;
+    error_ = error_.ok() ? WriteOverlay(db_, path_, *overlay) : error_;
     UpdateTallies();
     result->set_value(error_);
   });
 }
 
-bool StateWriter::Idle() const {
-  return !written_.valid() ||
-         written_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+bool StateWriter::IsIdle() const {
+  return !write_result_.valid() ||
+         write_result_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }
 
 rocksdb::Status StateWriter::Wait() const {
-  return written_.valid() ? written_.get() : rocksdb::Status::OK();
+  return write_result_.valid() ? write_result_.get() : rocksdb::Status::OK();
 }
 
 void StateWriter::Discard(std::shared_ptr<const Overlay> garbage) {
   worker_.Post([dropped = std::move(garbage)] {});
 }
 
-void StateWriter::DeferMerges(bool defer) {
-  worker_.Post([this, defer] { error_ = error_.ok() ? SetMerging(db_, defer) : error_; });
+void StateWriter::DeferCompactions(bool defer) {
+  worker_.Post([this, defer] { error_ = error_.ok() ? SetCompactionTrigger(db_, defer) : error_; });
 }
 
 std::shared_ptr<const Tallies> StateWriter::tallies() {
-  const std::uint64_t version = VersionOfFiles(db_);
+  const std::uint64_t version = SuperVersionNumber(db_);
   const std::lock_guard<std::mutex> lock(mutex_);
-  if (version != tallied_version_ && !std::exchange(wants_tallies_, true)) {
+  if (version != tallies_version_ && !std::exchange(is_reload_queued_, true)) {
     worker_.Post([this] { UpdateTallies(); });
   }
   return tallies_;
 }
 
 void StateWriter::UpdateTallies() {
-  const std::uint64_t version = VersionOfFiles(db_);
+  const std::uint64_t version = SuperVersionNumber(db_);
   auto tallies = std::make_shared<const Tallies>(ReadTallies(db_));
   const std::lock_guard<std::mutex> lock(mutex_);
   tallies_ = std::move(tallies);
-  tallied_version_ = version;
-  wants_tallies_ = false;
+  tallies_version_ = version;
+  is_reload_queued_ = false;
 }
 
 }  // namespace cairn::storage

@@ -30,7 +30,7 @@ class StateWriter {
   /// `db` is not owned and must outlive this object. `path` is its directory.
   StateWriter(rocksdb::DB* db, std::string path);
   /// Waits for all jobs, including a write that has not begun.
-  ~StateWriter() { worker_.Await(); }
+  ~StateWriter() { worker_.WaitIdle(); }
   StateWriter(const StateWriter&) = delete;
   StateWriter& operator=(const StateWriter&) = delete;
 
@@ -38,13 +38,13 @@ class StateWriter {
   /// Requires: IsIdle().
   void Start(std::shared_ptr<const Overlay> frozen);
   /// Returns true if no overlay is being written.
-  [[nodiscard]] bool Idle() const;
+  [[nodiscard]] bool IsIdle() const;
   /// Waits until the last overlay is written, and returns the writer's first error up to then.
   [[nodiscard]] rocksdb::Status Wait() const;
   /// Frees the overlay on the writer's thread, because freeing it takes milliseconds.
   void Discard(std::shared_ptr<const Overlay> garbage);
   /// Calls SetCompactionTrigger on the writer's thread, because that call syncs an options file.
-  void DeferMerges(bool defer);
+  void DeferCompactions(bool defer);
   /// Returns tallies that include all written overlays. After a compaction they stay correct, and
   /// this call schedules a reload on the writer's thread, because a reload may open many files.
   [[nodiscard]] std::shared_ptr<const Tallies> tallies();
@@ -54,20 +54,20 @@ class StateWriter {
 
   rocksdb::DB* db_;
   std::string path_;
-  std::shared_future<rocksdb::Status> written_;  // Invalid before the first write.
-  rocksdb::Status error_;                        // Only the worker uses it.
-  std::mutex mutex_;                             // Guards the next three members.
+  std::shared_future<rocksdb::Status> write_result_;  // Invalid before the first write.
+  rocksdb::Status error_;                             // Only the worker uses it.
+  std::mutex mutex_;                                  // Guards the next three members.
   std::shared_ptr<const Tallies> tallies_;
-  std::uint64_t tallied_version_ = 0;  // RocksDB's superversion number for `tallies_`.
-  bool wants_tallies_ = false;
+  std::uint64_t tallies_version_ = 0;  // RocksDB's superversion number for `tallies_`.
+  bool is_reload_queued_ = false;
   system::Worker worker_;  // Declared last: it uses the other members.
 };
 
 /// Returns the path to which an overlay is written before it is ingested. RocksDB does not mistake
 /// this name for one of its own files.
-[[nodiscard]] std::string IncomingFile(const std::string& path);
+[[nodiscard]] std::string IncomingFilePath(const std::string& path);
 /// Removes the incoming file that a crash has left. It may be a hard link to a live table file,
 /// which a write to it would destroy.
-[[nodiscard]] rocksdb::Status RemoveIncoming(rocksdb::Env* env, const std::string& path);
+[[nodiscard]] rocksdb::Status RemoveIncomingFile(rocksdb::Env* env, const std::string& path);
 
 }  // namespace cairn::storage

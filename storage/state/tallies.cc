@@ -10,10 +10,10 @@
 namespace cairn::storage {
 namespace {
 
-constexpr const char* kProperty = "cairn.tallies.1";
+constexpr const char* kTallyProperty = "cairn.tallies.1";
 /// A trade-off: RocksDB keeps properties in memory, and each page of a count reads about one
 /// segment key by key.
-constexpr std::size_t kStretchEntries = 256;
+constexpr std::size_t kSegmentEntries = 256;
 /// The assumed size of a record in a blob file, which a collector can't see. It exceeds any page.
 constexpr std::size_t kUnknownBytes = std::size_t{1} << 32;
 
@@ -36,44 +36,47 @@ class TallyCollector final : public rocksdb::TablePropertiesCollector {
   }
 
   rocksdb::Status Finish(rocksdb::UserCollectedProperties* properties) override {
-    EndStretch();
-    (*properties)[kProperty] = Writer().String(last_).Raw(stretches_.bytes()).Take();
+    EndSegment();
+    (*properties)[kTallyProperty] = Writer().String(last_).Raw(segments_.bytes()).Take();
     return rocksdb::Status::OK();
   }
 
   [[nodiscard]] rocksdb::UserCollectedProperties GetReadableProperties() const override {
     return {};
   }
-  [[nodiscard]] const char* Name() const override { return kProperty; }
+  [[nodiscard]] const char* Name() const override { return kTallyProperty; }
 
  private:
   /// `bytes` is the size of the record, or unset if the entry is not a record.
   void Count(std::string_view key, std::optional<std::size_t> bytes) {
     if (tally_.entries == 0) {
       first_ = key;
-      is_plain_ = true;
+      is_countable_ = true;
     }
     // A file keeps the older records of a key that a snapshot needs.
-    is_plain_ = is_plain_ && bytes && key != last_;
+    is_countable_ = is_countable_ && bytes && key != last_;
     last_ = key;
     tally_.bytes += bytes.value_or(0);
-    if (++tally_.entries == kStretchEntries) {
-      EndStretch();
+    if (++tally_.entries == kSegmentEntries) {
+      EndSegment();
     }
   }
 
-  void EndStretch() {
+  void EndSegment() {
     if (tally_.entries > 0) {
-      stretches_.String(first_).String(last_).U64(is_plain_ ? tally_.entries : 0).U64(tally_.bytes);
+      segments_.String(first_)
+          .String(last_)
+          .U64(is_countable_ ? tally_.entries : 0)
+          .U64(tally_.bytes);
     }
     tally_ = {};
   }
 
-  Writer stretches_;
+  Writer segments_;
   std::string first_;
   std::string last_;
   kv::Tally tally_;
-  bool is_plain_ = true;
+  bool is_countable_ = true;
 };
 
 class TallyCollectorFactory final : public rocksdb::TablePropertiesCollectorFactory {
@@ -81,12 +84,12 @@ class TallyCollectorFactory final : public rocksdb::TablePropertiesCollectorFact
   rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context /*context*/) override {
     return std::make_unique<TallyCollector>().release();
   }
-  [[nodiscard]] const char* Name() const override { return kProperty; }
+  [[nodiscard]] const char* Name() const override { return kTallyProperty; }
 };
 
 }  // namespace
 
-std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> TallyCollectors() {
+std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewTallyCollectorFactory() {
   return std::make_shared<TallyCollectorFactory>();
 }
 
@@ -101,7 +104,7 @@ Tallies ReadTallies(rocksdb::DB* db) {
   }
   Tallies tallies;
   for (const auto& [name, properties] : files) {
-    const auto found = properties->user_collected_properties.find(kProperty);
+    const auto found = properties->user_collected_properties.find(kTallyProperty);
     if (found == properties->user_collected_properties.end()) {
       return {};
     }
@@ -114,41 +117,41 @@ TallyCursor::TallyCursor(const Tallies& tallies, std::string_view from) {
   for (const auto& property : tallies) {
     Reader r(*property);
     if (r.String() >= from) {
-      Queue(r, from);
+      PushNext(r, from);
     }
   }
 }
 
-void TallyCursor::Queue(Reader rest, std::string_view from) {
+void TallyCursor::PushNext(Reader rest, std::string_view from) {
   while (!rest.AtEnd()) {
-    const Stretch next = {rest.String(), rest.String(), {rest.U64(), rest.U64()}, rest};
+    const Segment next = {rest.String(), rest.String(), {rest.U64(), rest.U64()}, rest};
     CAIRN_CHECK(rest.ok(), "the tallies of a file are whole");
     if (next.last >= from) {
-      ahead_.push(next);
+      heap_.push(next);
       return;
     }
   }
 }
 
-TallyCursor::Stretch TallyCursor::Pass() {
-  const Stretch passed = ahead_.top();
-  ahead_.pop();
-  Queue(passed.rest, {});
-  reach_ = std::max(reach_, passed.last);
+TallyCursor::Segment TallyCursor::Pop() {
+  const Segment passed = heap_.top();
+  heap_.pop();
+  PushNext(passed.rest, {});
+  max_passed_key_ = std::max(max_passed_key_, passed.last);
   return passed;
 }
 
 std::optional<std::string_view> TallyCursor::Offer(std::string_view key, std::string_view bound,
                                                    const kv::TableView::Take& take) {
   std::optional<std::string_view> taken;
-  while (!ahead_.empty() && (taken || ahead_.top().first <= key)) {
-    const std::string_view reach = reach_;
-    const Stretch stretch = Pass();
-    const bool is_alone =
-        reach < stretch.first && (ahead_.empty() || stretch.last < ahead_.top().first);
-    const bool is_within = key <= stretch.first && stretch.last < bound;
-    if (is_alone && is_within && stretch.tally.entries > 0 && take(stretch.tally)) {
-      taken = stretch.last;
+  while (!heap_.empty() && (taken || heap_.top().first <= key)) {
+    const std::string_view max_passed_key = max_passed_key_;
+    const Segment segment = Pop();
+    const bool is_disjoint =
+        max_passed_key < segment.first && (heap_.empty() || segment.last < heap_.top().first);
+    const bool is_within = key <= segment.first && segment.last < bound;
+    if (is_disjoint && is_within && segment.tally.entries > 0 && take(segment.tally)) {
+      taken = segment.last;
     } else if (taken) {
       break;
     }

@@ -23,7 +23,7 @@
 namespace cairn::storage {
 
 /// Returns the factory that writes the property. Requires: all kv::kEntryPrefix rows are records.
-[[nodiscard]] std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> TallyCollectors();
+[[nodiscard]] std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewTallyCollectorFactory();
 
 /// The tally properties of all table files of a database at one moment.
 using Tallies = std::vector<std::shared_ptr<const std::string>>;
@@ -43,20 +43,20 @@ class TallyCursor {
                                                       const kv::TableView::Take& take);
 
  private:
-  struct Stretch {
+  struct Segment {
     std::string_view first;
     std::string_view last;
     kv::Tally tally;
     Reader rest;  // The file's remaining segments.
 
-    bool operator>(const Stretch& other) const { return first > other.first; }
+    bool operator>(const Segment& other) const { return first > other.first; }
   };
   /// Queues the first segment in `rest` that does not end before `from`.
-  void Queue(Reader rest, std::string_view from);
-  Stretch Pass();
+  void PushNext(Reader rest, std::string_view from);
+  Segment Pop();
 
-  std::priority_queue<Stretch, std::vector<Stretch>, std::greater<>> ahead_;  // One per file.
-  std::string_view reach_;
+  std::priority_queue<Segment, std::vector<Segment>, std::greater<>> heap_;  // One per file.
+  std::string_view max_passed_key_;
 };
 
 }  // namespace cairn::storage

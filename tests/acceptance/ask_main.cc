@@ -33,11 +33,11 @@ using cairn::text::Json;
 namespace api = cairn::api;
 
 std::string BytesIn(const Json& json, const char* name) {
-  return json.contains(name) ? cairn::text::BytesOf(json.at(name)).value_or("") : "";
+  return json.contains(name) ? cairn::text::BytesFromJson(json.at(name)).value_or("") : "";
 }
 
 api::LeaseId LeaseIn(const Json& json, const char* name) {
-  return cairn::json::ParseLease(json.at(name)).value_or(0);
+  return cairn::json::ParseLeaseId(json.at(name)).value_or(0);
 }
 
 Json AnswerOf(const OperationResult& result) {
@@ -46,7 +46,7 @@ Json AnswerOf(const OperationResult& result) {
 }
 
 Json Transact(Client& client, const Json& json) {
-  const auto transaction = cairn::json::ReadTransaction(json);
+  const auto transaction = cairn::json::ParseTransaction(json);
   if (!transaction.ok()) {
     return {{"error", "usage"}, {"message", transaction.status().message()}};
   }
@@ -76,7 +76,7 @@ Json Get(Client& client, const Json& json) {
   };
   const Status status = json.value("descending", false) ? client.RangeDescending(range, 0, add)
                                                         : client.Range(range, 0, add, &read);
-  Json answer = AnswerOf(cairn::client::ResultOf(status));
+  Json answer = AnswerOf(cairn::client::ToOperationResult(status));
   answer[range.count_only ? "count" : "entries"] = range.count_only ? Json(read.count) : entries;
   return answer;
 }

@@ -132,7 +132,7 @@ TEST(ClientAttackTest, AClientWithOtherRightsBeginsAnew) {
   ASSERT_TRUE(link.value()
                   ->Send({2, api::RangeCall{.view = api::View::kChanges,
                                             .revision = 1,
-                                            .wait_ms = api::kMostWaitMs}})
+                                            .wait_ms = api::kMaxWaitMs}})
                   .ok());
   for (int turn = 0; turn < 20; ++turn) {
     (void)link.value()->Receive(0);

@@ -12,7 +12,7 @@ std::unique_ptr<net::PeerNetwork> Pretend(Stage& stage, NodeId node, const std::
   cluster.own = std::make_shared<const keys::KeyFile>(keys::LoadKeyFile(stage.PathOf(key)).value());
   storage::Identity identity = stage.nodes().memory(1).directory.identity();
   identity.node = node;
-  net::PeerNetworkOptions options = node::PeerOptions(cluster, identity);
+  net::PeerNetworkOptions options = node::MakePeerOptions(cluster, identity);
   options.peer_port = net::testing::FreePort();
   return net::PeerNetwork::Open(std::move(options)).value();
 }
@@ -22,8 +22,8 @@ bool IsRefused(Stage& stage, net::PeerNetwork& pretender, NodeId as) {
   const std::uint64_t before = stage.nodes()[1].Report().dropped;
   return stage.nodes().RunUntil([&] {
     pretender.Send({.to = 1, .message = paxos::Fetch{1, 1}}, {1, 1}, {});
-    pretender.Look();
-    pretender.Tend();
+    pretender.Poll();
+    pretender.Tick();
     (void)pretender.Next();
     const api::StatusReport report = stage.nodes()[1].Report();
     const auto link = std::ranges::find(report.links, as, &api::LinkStatus::peer);

@@ -32,7 +32,7 @@ class Stage {
     EXPECT_TRUE(keys::SaveKeyFile(PathOf(name), keys).ok());
     std::ofstream(nodes_.cluster().path, std::ios::app)
         << "\n"
-        << config::ClientTable(name, keys.link.public_key, role) << rest << "\n";
+        << config::FormatClientTable(name, keys.link.public_key, role) << rest << "\n";
     Reload();
   }
   void Reload() {

@@ -54,11 +54,11 @@ BlockPtr SealPuts(Slot slot) {
 /// The head of all blocks, as a majority of five nodes signs it.
 std::string SignHead(const chain::History& history, const std::string& origin) {
   const chain::Head head{origin, history.tree.size(), history.tree.Root()};
-  chain::Note note{FormatHead(head), {LogLineOf(head, chain::SeedOf("1"))}};
+  chain::Note note{FormatHead(head), {MakeLogSignatureLine(head, chain::SeedOf("1"))}};
   for (const auto& [node, signer] : chain::SignersOf(QuorumOf(kNodes))) {
     note.signatures.push_back(
-        LineOf(chain::VerifierOf(origin, node, signer.key),
-               Cosign(head, chain::SeedOf(std::to_string(node)), 1'700'000'000)));
+        MakeCosignatureLine(chain::MakeVerifier(origin, node, signer.key),
+                            Cosign(head, chain::SeedOf(std::to_string(node)), 1'700'000'000)));
   }
   return FormatNote(note);
 }
@@ -73,9 +73,9 @@ void MeasureSizes(std::uint64_t blocks) {
                    : slot == proven->slot() ? proven->hash
                                             : chain::Sha256(std::to_string(slot)));
   }
-  const std::string origin = chain::OriginOf(signers->hash);
+  const std::string origin = chain::MakeOrigin(signers->hash);
   const std::string head = SignHead(history, origin);
-  const chain::Archive archive{chain::FromLevels(history.Read()), {signers}, {}};
+  const chain::ProofSource archive{chain::MakeSubtreeRootFn(history.Read()), {signers}, {}};
   const auto receipt = ProveRequest(archive, *proven, 0, true, head);
   const auto newer = ProveHead(archive, *proven, blocks / 2 + 1, head);
   if (!receipt.ok() || !newer.ok() || !CheckProof(receipt.value(), {origin, {}}).ok()) {

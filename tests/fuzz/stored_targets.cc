@@ -60,8 +60,8 @@ std::string WithFragmentChecksums(std::string log) {
 }
 
 Members SampleMembers() {
-  Members members = VotersOf({{1, 11}, {2, 12}, {3, 13}});
-  for (Member& member : members.all) {
+  Members members = MembersFromIncarnations({{1, 11}, {2, 12}, {3, 13}});
+  for (Member& member : members.entries) {
     member.address = {.host = "node" + std::to_string(member.id), .client_port = 1, .peer_port = 2};
   }
   return members;
@@ -112,7 +112,7 @@ void Records(std::string_view bytes) {
   (void)storage::ParseIdentity(WithCheckLine(bytes), "identity");
   (void)storage::DecodeBlockRecord(bytes, 1);
   (void)storage::HeaderOfRecord(bytes);
-  (void)storage::LocationIn(bytes);
+  (void)storage::DecodeBlockLocation(bytes);
   (void)storage::SlotOfKey(bytes);
   (void)DecodeMembers(bytes);
   (void)DecodeIncarnations(bytes);
@@ -163,7 +163,8 @@ std::vector<std::string> GuardSamples(std::uint64_t seed) {
 
 void LedgerLogs(std::string_view bytes) {
   for (const std::string& log : {std::string(bytes), WithFragmentChecksums(std::string(bytes))}) {
-    CAIRN_CHECK(storage::ScanLog(log).sound <= log.size(), "the intact part lies within the log");
+    CAIRN_CHECK(storage::ScanLog(log).intact_bytes <= log.size(),
+                "the intact part lies within the log");
   }
 }
 
@@ -222,24 +223,24 @@ std::vector<std::string> RequestSamples(std::uint64_t seed) {
   const std::string start =
       BlockInput({MakeFormRequest({{1, 11}, {2, 12}, {3, 13}})}) +
       BlockInput({MakeIdentifyRequest(0, {{1, {11, {}}}, {2, {12, {}}}, {3, {13, {}}}})}) +
-      BlockInput({VersionRequest(4), MembersRequest({0, SampleMembers().all})});
+      BlockInput({MakeVersionRequest(4), MakeMembersRequest({0, SampleMembers().entries})});
   std::string too_many_sessions = start;
   for (ClientId client = 1; client <= kSampleSessions + 2; ++client) {
     too_many_sessions +=
         BlockInput({{.client = client, .sequence = 1, .first_open = 1, .key = "a"}});
   }
-  return {
-      too_many_sessions,
-      start +
-          BlockInput({of_client(Op::kPut, "a", std::to_string(seed % 2)),
-                      of_client(Op::kLease, "", api::EncodeGrant({7, 5})),
-                      of_client(Op::kTxn, "", api::EncodeTransaction(transaction))}) +
-          BlockInput({of_client(Op::kCompact, "", api::EncodeCompaction(2)),
-                      of_client(Op::kRevoke, "", api::EncodeRevoke({7, 0})),
-                      of_client(Op::kDel, "a", "")}),
-      start + BlockInput({RetainRequest({})}) + BlockInput({CheckpointRequest()}) +
-          BlockInput({PruneRequest({5, {}})}) + BlockInput({MakeReadmitRequest(2, 22)}) +
-          BlockInput({MakeRecoverRequest({{1, 31}, {2, 32}, {3, 33}}), SkipRequest(1000 + seed)})};
+  return {too_many_sessions,
+          start +
+              BlockInput({of_client(Op::kPut, "a", std::to_string(seed % 2)),
+                          of_client(Op::kLease, "", api::EncodeGrant({7, 5})),
+                          of_client(Op::kTxn, "", api::EncodeTransaction(transaction))}) +
+              BlockInput({of_client(Op::kCompact, "", api::EncodeCompaction(2)),
+                          of_client(Op::kRevoke, "", api::EncodeRevoke({7, 0})),
+                          of_client(Op::kDel, "a", "")}),
+          start + BlockInput({MakeRetainRequest({})}) + BlockInput({MakeCheckpointRequest()}) +
+              BlockInput({MakePruneRequest({5, {}})}) + BlockInput({MakeReadmitRequest(2, 22)}) +
+              BlockInput(
+                  {MakeRecoverRequest({{1, 31}, {2, 32}, {3, 33}}), MakeSkipRequest(1000 + seed)})};
 }
 
 }  // namespace cairn::fuzz

@@ -25,11 +25,11 @@
 #include "net/http/http1.h"
 #include "net/http/http2.h"
 #include "net/zmtp/zmtp.h"
-#include "node/door/certified_name.h"
-#include "node/door/etcd/message_json.h"
-#include "node/door/etcd/message_wire.h"
-#include "node/door/http/guard.h"
-#include "node/door/http/parameters.h"
+#include "node/ports/certified_name.h"
+#include "node/ports/etcd/message_json.h"
+#include "node/ports/etcd/message_wire.h"
+#include "node/ports/http/access_control.h"
+#include "node/ports/http/parameters.h"
 #include "proto/etcd/etcd.pb.h"
 #include "tests/fuzz/curve_client.h"
 #include "tests/fuzz/stored_targets.h"
@@ -90,20 +90,20 @@ std::vector<std::string> PeerSamples(std::uint64_t seed) {
   return {net::testing::PeerFrame(random.Header(), random.EveryPeerMessage()).value()};
 }
 
-using Read = net::ZmtpReader::Next;
+using Read = net::ZmtpReader::ParseResult;
 
 /// Passes the bytes on in pieces of this size; returns the last thing that the reader found.
 Read Feed(net::ZmtpReader& reader, std::string_view bytes, std::size_t piece = 4096) {
-  Read last = Read::kNothing;
+  Read last = Read::kIncomplete;
   while (!bytes.empty() && last != Read::kBroken) {
-    const std::span<char> room = reader.Room();
+    const std::span<char> room = reader.PrepareBuffer();
     const std::size_t some = std::min({room.size(), bytes.size(), piece});
     std::copy_n(bytes.begin(), some, room.begin());
-    reader.Received(some);
+    reader.OnReceived(some);
     bytes.remove_prefix(some);
     while (last != Read::kBroken) {
-      const Read next = reader.Take();
-      if (next == Read::kNothing) {
+      const Read next = reader.Parse();
+      if (next == Read::kIncomplete) {
         break;
       }
       last = next;
@@ -129,7 +129,7 @@ std::vector<std::string> ZmtpSamples(std::uint64_t seed) {
   const std::string body = random.Bytes(300);
   std::ranges::copy(body, frame.Allocate(body.size()));
   const std::string start = std::string(1, static_cast<char>(random.Number(0, 255)));
-  return {start + net::ZmtpGreeting() + net::ZmtpPing() + std::string(frame.Close(true))};
+  return {start + net::ZmtpGreeting() + net::ZmtpPing() + std::string(frame.Finish(true))};
 }
 
 /// After a real HELLO and WELCOME. The bytes are pieces, each after its length in one byte, and each is
@@ -153,8 +153,9 @@ void Curve(std::string_view bytes) {
                                    net::Admission{.own = server, .known = {own.public_key}}));
   CurveClient client(own, server.public_key);
   const std::string greeting = net::ZmtpGreeting().substr(0, 64).replace(12, 5, "CURVE");
-  CAIRN_CHECK(Feed(reader, greeting + client.Hello()) == Read::kAnswer, "a true HELLO is answered");
-  client.TakeWelcome(reader.answer());
+  CAIRN_CHECK(Feed(reader, greeting + client.Hello()) == Read::kHandshakeReply,
+              "a true HELLO is answered");
+  client.TakeWelcome(reader.handshake_reply());
   const bool vouches = (how & 1) != 0;
   Feed(reader, client.Initiate((vouches ? client.Vouch() : "") + piece()));
   CAIRN_CHECK(reader.open() == vouches, "a true vouch admits, and nothing else");
@@ -227,12 +228,13 @@ const chain::ProofStage& SharedProofStage() {
 }
 
 void Audits(std::string_view bytes) {
-  static const auto kept = std::make_shared<const chain::Proven>(
+  static const auto kept = std::make_shared<const chain::VerifiedProof>(
       chain::CheckProof(SharedProofStage().ProofOfEntries("k", "l"), SharedProofStage().trusted())
           .value());
-  chain::Audit audit({.cluster_key = kept->head.head.origin, .kept = kept, .unlinked = {30}});
-  std::deque<chain::Proven> valid;
-  std::vector<const chain::Proven*> all;
+  chain::Audit audit(
+      {.cluster_key = kept->head.head.origin, .kept_proof = kept, .unlinked_sizes = {30}});
+  std::deque<chain::VerifiedProof> valid;
+  std::vector<const chain::VerifiedProof*> all;
   std::string joined;
   for (const std::string_view part : chain::SplitProofs(bytes)) {
     joined += part;
@@ -252,10 +254,10 @@ void Audits(std::string_view bytes) {
 void Proofs(std::string_view bytes) {
   if (const Result<chain::Proof> proof = chain::ParseProof(bytes); proof.ok()) {
     CAIRN_CHECK(chain::FormatProof(proof.value()) == bytes, "a proof has one encoding");
-    (void)chain::CheckProof(proof.value(), chain::ClaimedBy(proof.value()));
+    (void)chain::CheckProof(proof.value(), chain::ClaimedAnchors(proof.value()));
   }
   Audits(bytes);
-  if (const Result<chain::Fork> fork = chain::ParseFork(bytes); fork.ok()) {
+  if (const Result<chain::ForkEvidence> fork = chain::ParseFork(bytes); fork.ok()) {
     CAIRN_CHECK(chain::FormatFork(fork.value()) == bytes, "evidence has one encoding");
   }
   if (const Result<chain::Note> note = chain::ParseNote(bytes); note.ok()) {
@@ -279,10 +281,10 @@ std::vector<std::string> ProofSamples(std::uint64_t seed) {
       chain::ProveRequest(stage.archive(), stage.At(slot), 0, seed % 2 == 0, head).value();
   const chain::Proof newest = chain::ProveHead(stage.archive(), stage.At(79), slot, head).value();
   const Signers signers = chain::SignersOf(3);
-  chain::Archive after = stage.archive();
+  chain::ProofSource after = stage.archive();
   after.after = 30;
   return {FormatProof(receipt),
-          FormatProof(chain::Refresh(after, receipt, head).value()),
+          FormatProof(chain::RefreshProof(after, receipt, head).value()),
           FormatProof(stage.ProofOfChanges(false)) + FormatProof(stage.ProofOfChanges(true)),
           FormatProof(newest),
           FormatProof(stage.ReceiptWithOutcome()),
@@ -291,22 +293,22 @@ std::vector<std::string> ProofSamples(std::uint64_t seed) {
           stage.ProofOfEntries("k", "l").statement->body,
           FormatProof(stage.ProofOfChanges(seed % 2 == 0)),
           stage.ProofOfChanges(seed % 2 == 0).statement->body,
-          FormatFork(chain::Fork{receipt, newest}),
+          FormatFork(chain::ForkEvidence{receipt, newest}),
           head,
-          chain::VerifierOf("cairn", 1, signers.at(1).key).Text(),
+          chain::MakeVerifier("cairn", 1, signers.at(1).key).Format(),
           EncodeSigners(seed, signers)};
 }
 
 /// As it is, and with the checksums made right, so that changes reach what the frames hold.
 void Backups(std::string_view bytes) {
   for (const std::string& file : {std::string(bytes), backup::FileOf(backup::FramesOf(bytes))}) {
-    backup::SeriesReader reader({backup::SourceOf("fuzz", file)}, {});
+    backup::SeriesReader reader({backup::MemorySource("fuzz", file)}, {});
     Result<backup::Item> item = reader.Next();
     while (item.ok() && !std::holds_alternative<backup::End>(item.value())) {
       item = reader.Next();
     }
-    (void)backup::ReadFileStart(backup::SourceOf("fuzz", file));
-    const auto end = backup::ReadFileEnd(backup::SourceOf("fuzz", file), [](std::uint64_t) {});
+    (void)backup::ReadFileStart(backup::MemorySource("fuzz", file));
+    const auto end = backup::ReadFileEnd(backup::MemorySource("fuzz", file), [](std::uint64_t) {});
     CAIRN_CHECK(!item.ok() || (end.ok() &&
                                (end->start.is_archive || end->hash == reader.summary().last->hash)),
                 "a backup that verifies can be continued");
@@ -324,7 +326,7 @@ std::vector<std::string> BackupSamples(std::uint64_t seed) {
 
 void ImportFrom(offline::ImportSource* source) {
   kv::MemoryTable table;
-  const auto counts = offline::ImportRows(&table).Fill(
+  const auto counts = offline::RowImporter(&table).Load(
       source, [](const std::string&) {}, [](const offline::ImportCounts&) { return Status::Ok(); });
   if (!counts.ok()) {
     return;
@@ -342,7 +344,7 @@ void ImportFrom(offline::ImportSource* source) {
 }
 
 void Exports(std::string_view bytes) {
-  offline::ImportLines source(backup::SourceOf("fuzz", std::string(bytes)), bytes.size());
+  offline::JsonLinesSource source(backup::MemorySource("fuzz", std::string(bytes)), bytes.size());
   ImportFrom(&source);
 }
 std::vector<std::string> ExportSamples(std::uint64_t seed) {
@@ -356,7 +358,7 @@ std::string Resealed(std::string file) {
   for (const std::size_t page : {0U, bolt::testing::kSamplePageBytes}) {
     if (file.size() >= page + bolt::kMetaBytes) {
       const std::uint64_t sum = bolt::MetaChecksum(std::string_view(file).substr(page));
-      file.replace(page + bolt::kMetaChecksumAt, sizeof sum, Writer().U64(sum).bytes());
+      file.replace(page + bolt::kMetaChecksumOffset, sizeof sum, Writer().U64(sum).bytes());
     }
   }
   if (file.size() % 512 == sizeof(Hash)) {
@@ -369,8 +371,8 @@ std::string Resealed(std::string file) {
 void Snapshots(std::string_view bytes) {
   for (const std::string& file : {std::string(bytes), Resealed(std::string(bytes))}) {
     kv::MemoryTable index;
-    offline::ImportSnapshot source(bolt::InputOf("fuzz", file), &index,
-                                   [](auto, auto, auto) { return Status::Ok(); });
+    offline::EtcdSnapshotSource source(bolt::MemoryInput("fuzz", file), &index,
+                                       [](auto, auto, auto) { return Status::Ok(); });
     ImportFrom(&source);
   }
 }
@@ -395,16 +397,16 @@ void ReadCheckpoint(const checkpoint::FileReader& file) {
   (void)checkpoint::ReadBlocks(file);
   (void)checkpoint::ReadBlock(file, 12);
   (void)checkpoint::ScanTiles(file, [](const checkpoint::Tile&) { return true; });
-  (void)checkpoint::LevelsOf(file)(0, 3, 128);
+  (void)checkpoint::MakeLevelReader(file)(0, 3, 128);
   (void)file.Find("kleased");
 }
 /// The bytes as a file, as an index, and as a part. The part gets a file with right hashes.
 void Checkpoints(std::string_view bytes) {
-  if (const auto file = checkpoint::FileReader::Of(std::string(bytes)); file.ok()) {
+  if (const auto file = checkpoint::FileReader::FromString(std::string(bytes)); file.ok()) {
     ReadCheckpoint(file.value());
   }
   if (const auto index = checkpoint::ParseIndex(bytes); index.ok()) {
-    (void)index.value()->Check(index.value()->PartOf(bytes), bytes);
+    (void)index.value()->CheckPart(index.value()->FindPart(bytes), bytes);
   }
   if (const auto rows = checkpoint::ParsePart(bytes); rows.ok()) {
     std::string written;
@@ -413,14 +415,14 @@ void Checkpoints(std::string_view bytes) {
       (void)writer.Add(row);
     }
     CAIRN_CHECK(writer.Finish().ok() &&
-                    written.substr(checkpoint::kFileStart.size(), bytes.size()) == bytes,
+                    written.substr(checkpoint::kFileHeader.size(), bytes.size()) == bytes,
                 "a part has one form");
-    ReadCheckpoint(checkpoint::FileReader::Of(written).value());
+    ReadCheckpoint(checkpoint::FileReader::FromString(written).value());
   }
 }
 std::vector<std::string> CheckpointSamples(std::uint64_t seed) {
   const std::string file = checkpoint::CheckpointStage(12, seed % 100).File();
-  const checkpoint::FileReader reader = checkpoint::FileReader::Of(file).value();
+  const checkpoint::FileReader reader = checkpoint::FileReader::FromString(file).value();
   return {file, reader.index()->bytes(), reader.ReadPart(0).value()};
 }
 
@@ -439,13 +441,13 @@ class Mirror final : public net::grpc::Receiver {
 /// Gives the bytes to a protocol in packets, and ends the connection.
 void Converse(net::http::Loop* loop, const net::http::ServerOptions& options,
               decltype(net::http::NewHttp1)* begin, std::string_view bytes, std::size_t packet) {
-  net::http::Site site(loop, options);
-  net::http::Client client(&site, [] {});
+  net::http::ServerContext site(loop, options);
+  net::http::ClientContext client(&site, [] {});
   std::unique_ptr<net::http::Protocol> session = begin(&client);
   std::promise<void> done;
   const std::future<void> ended = done.get_future();
   loop->Post([&] {
-    for (std::size_t at = 0; at < bytes.size() && !session->over(); at += packet) {
+    for (std::size_t at = 0; at < bytes.size() && !session->finished(); at += packet) {
       std::string out;
       session->Receive(bytes.substr(at, packet));
       session->Produce(100'000, &out);
@@ -470,7 +472,7 @@ void Grpc(std::string_view bytes) {
     net::grpc::Call::Serve(&loop, exchange, 1000,
                            [](const auto& call) { return std::make_shared<Mirror>(call); });
   };
-  Converse(&loop, {.serve = serve, .streams = net::grpc::IsCall, .most_streams = 40},
+  Converse(&loop, {.handler = serve, .is_streamed = net::grpc::IsCall, .max_streams = 40},
            net::http::NewHttp2, "PRI * HTTP/2.0\r\n\r\n" + std::string(bytes), 1000);
 }
 std::vector<std::string> GrpcSamples(std::uint64_t seed) {
@@ -492,10 +494,10 @@ std::vector<std::string> GrpcSamples(std::uint64_t seed) {
 /// The body of an etcd call, as Protobuf and as JSON documents.
 void EtcdMessages(std::string_view bytes) {
   etcdserverpb::TxnRequest message;
-  (void)door::etcd::ReadMessage(bytes, &message);
+  (void)ports::etcd::ParseMessage(bytes, &message);
   while (!bytes.empty()) {
     etcdserverpb::WatchRequest watch;
-    (void)door::etcd::FromJson(door::etcd::TakeDocument(&bytes), &watch);
+    (void)ports::etcd::FromJson(ports::etcd::ConsumeDocument(&bytes), &watch);
   }
 }
 std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {
@@ -509,20 +511,20 @@ std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {
 
 /// Runs the HTTP port's checks of a request's target and headers.
 void ReadHttpHead(net::http::Request request) {
-  const door::HttpRealm realm{.sites = {{.host = "a", .port = 80, .urls = {"https://b/c"}}},
-                              .port = 80};
-  const door::TokenRule tokens{.who_has =
-                                   [](const std::string& token) {
-                                     return token == "abc" ? std::make_shared<const api::Caller>()
-                                                           : nullptr;
-                                   },
-                               .is_open = door::IsForMachines};
+  const ports::OriginPolicy realm{.sites = {{.host = "a", .port = 80, .urls = {"https://b/c"}}},
+                                  .port = 80};
+  const ports::Authenticator tokens{
+      .find_by_token =
+          [](const std::string& token) {
+            return token == "abc" ? std::make_shared<const api::Caller>() : nullptr;
+          },
+      .is_public = ports::IsMonitoringRequest};
   std::shared_ptr<const api::Caller> caller;
-  (void)door::Intercept(request, realm, tokens, &caller);
-  (void)door::CheckParameters(request, {"a", "revision"});
-  (void)door::ConditionsOf(request, "key");
-  request.peer = std::make_shared<net::http::Peer>(net::http::Peer{.name = "c", .names = 1});
-  (void)door::CertifiedName(request);
+  (void)ports::ScreenRequest(request, realm, tokens, &caller);
+  (void)ports::CheckParameters(request, {"a", "revision"});
+  (void)ports::ParseConditions(request, "key");
+  request.peer = std::make_shared<net::http::Peer>(net::http::Peer{.name = "c", .name_count = 1});
+  (void)ports::CertifiedName(request);
 }
 
 /// An HTTP/1.1 connection whose requests hold the JSON of an etcd client.
@@ -531,10 +533,10 @@ void Http(std::string_view bytes) {
   const auto serve = [](const net::http::ExchangePtr& exchange) {
     ReadHttpHead(exchange->request());
     etcdserverpb::TxnRequest message;
-    (void)door::etcd::FromJson(exchange->request().body, &message);
-    exchange->Send({.body = door::etcd::ToJson(message)});
+    (void)ports::etcd::FromJson(exchange->request().body, &message);
+    exchange->Send({.body = ports::etcd::ToJson(message)});
   };
-  Converse(&loop, {.serve = serve}, net::http::NewHttp1, bytes, 1 + bytes.size() % 97);
+  Converse(&loop, {.handler = serve}, net::http::NewHttp1, bytes, 1 + bytes.size() % 97);
 }
 std::vector<std::string> HttpSamples(std::uint64_t seed) {
   const std::string body =

@@ -20,7 +20,7 @@
 #include "core/chain/recovery.h"
 #include "net/grpc/framing.h"
 #include "net/http/tls.h"
-#include "node/door/etcd/peer_url.h"
+#include "node/ports/etcd/peer_url.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/unit/cli/offline/export_sample.h"
 
@@ -33,12 +33,12 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
     (void)terminal::ParseNodeIds(command->arguments);
     (void)api::ParseTraceKinds(command->arguments);
   }
-  (void)terminal::ParseWords(line.text, &wrong_at);
+  (void)terminal::ParseArguments(line.text, &wrong_at);
   (void)cli::ParseOperation(line);
   if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
     text::Json document = std::move(parsed).value();
     CAIRN_CHECK(document == text::Json::parse(line.text), "our builder agrees with the library's");
-    if (cli::ExportReader::IsKeyMap(document) && !exports->ListKeyMap(&document).ok()) {
+    if (cli::ExportReader::IsKeyMap(document) && !exports->KeyMapToList(&document).ok()) {
       return;
     }
     if (!exports->Unwrap(&document).ok()) {
@@ -46,11 +46,11 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
     }
     for (text::Json element : document.is_array() ? document : text::Json::array({document})) {
       const auto kind = exports->Translate(&element);
-      const auto read = json::ReadTransaction({{"then", text::Json::array({element})}});
+      const auto read = json::ParseTransaction({{"then", text::Json::array({element})}});
       CAIRN_CHECK(!kind.ok() || kind.value() != cli::ExportReader::Kind::kKey || !read.ok() ||
                       std::holds_alternative<api::TxnPut>(read->then.at(0)),
                   "an entry becomes a put");
-      (void)json::ReadTransaction(element);
+      (void)json::ParseTransaction(element);
     }
   }
 }
@@ -60,11 +60,11 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
 void ClusterFiles(std::string_view bytes) { (void)config::LoadCluster(FileWith(bytes)); }
 
 std::vector<std::string> ClusterFileSamples(std::uint64_t seed) {
-  const std::string key = keys::NewLinkKeys().public_key.Text();
+  const std::string key = keys::NewLinkKeys().public_key.ToBase64();
   return {"[cluster]\nname = \"x\"\nallow_faults = true\n[[node]]\nid = " +
           std::to_string(seed % 9 + 1) +
           "\nhost = \"127.0.0.1\"\nclient_port = 5001\npeer_port = 5101\nkey = \"" + key +
-          "\"\n[[client]]\nname = \"c\"\nkey = \"" + keys::NewLinkKeys().public_key.Text() +
+          "\"\n[[client]]\nname = \"c\"\nkey = \"" + keys::NewLinkKeys().public_key.ToBase64() +
           "\"\nrole = \"reader\"\nprefixes = [\"a/\"]\n"};
 }
 
@@ -79,12 +79,12 @@ void KeyFiles(std::string_view bytes) {
 std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
   const keys::KeyFile file = keys::NewKeyFile("node" + std::to_string(seed));
   const std::string key = "cairn-key 1\nname " + file.name + "\nlink-public " +
-                          file.link.public_key.Text() + "\nlink-secret " +
+                          file.link.public_key.ToBase64() + "\nlink-secret " +
                           text::Base64(ViewOf(file.link.secret.bytes)) + "\nsigning-public " +
-                          file.signing_public.Text() + "\nsigning-secret " +
+                          file.signing_public.ToBase64() + "\nsigning-secret " +
                           text::Base64(ViewOf(file.signing_seed.bytes)) + "\n";
   CAIRN_CHECK(keys::LoadKeyFile(FileWith(key)).ok(), "the sample is a valid key file");
-  const keys::CertifiedKey pem = keys::Authority::Found("fuzz", {0, 1 << 30});
+  const keys::CertifiedKey pem = keys::Authority::Create("fuzz", {0, 1 << 30});
   return {key, pem.certificate + pem.key,
           "-----BEGIN CERTIFICATE-----\r\nMIIB\r\n-----END CERTIFICATE-----\n# comment\n"
           "  -----BEGIN PRIVATE KEY-----\nMC4C\n-----END PRIVATE KEY-----\n"};
@@ -92,10 +92,10 @@ std::vector<std::string> KeyFileSamples(std::uint64_t seed) {
 
 void Commands(std::string_view bytes) {
   (void)cli::ParseTransaction(bytes);
-  (void)text::BareText(bytes);
+  (void)text::TrimLines(bytes);
   const std::size_t chunk = 1 + bytes.size() % 97;
   text::LineReader reader;
-  cli::ExportReader exports(static_cast<cli::ValueForm>(bytes.size() % 4));
+  cli::ExportReader exports(static_cast<cli::ValueEncoding>(bytes.size() % 4));
   while (!reader.ended()) {
     reader.Add(bytes.substr(0, chunk));
     bytes.remove_prefix(std::min(chunk, bytes.size()));
@@ -131,13 +131,13 @@ void Arguments(std::string_view bytes) {
   (void)MayBeSecret(word);
   (void)terminal::ParseNumber(word, 1000);
   (void)ParseHash(word);
-  (void)json::ParseLease(word);
+  (void)json::ParseLeaseId(word);
   (void)keys::ParsePublicKey(word);
   (void)chain::ParseRecovery(word);
   (void)client::ParsePolicy(word, false);
-  (void)config::IsHostName(word);
-  (void)config::PlainHost(word);
-  (void)door::etcd::ParsePeerUrl(word);
+  (void)config::IsValidHost(word);
+  (void)config::SuggestBareHost(word);
+  (void)ports::etcd::ParsePeerUrl(word);
   (void)net::grpc::ParseTimeout(word);
   if (const std::optional<std::string> decoded = text::FromBase64(word)) {
     CAIRN_CHECK(text::Base64(*decoded) == word, "base64 has one form");
@@ -153,7 +153,7 @@ std::vector<std::string> ArgumentSamples(std::uint64_t seed) {
           "2026-05-01T12:00:00.5+02:00",
           number + ":" + Hash{}.Hex(),
           Hash{}.Hex(),
-          keys::PublicKey{}.Text(),
+          keys::PublicKey{}.ToBase64(),
           "https://[::1]:" + number,
           number + "S",
           "compacted",

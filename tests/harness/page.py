@@ -14,7 +14,7 @@ from harness.cluster import PATIENCE, PROGRAM, clean_environment, die_with_the_t
 from harness.tools import require
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-PAGE = TESTS.parent / "src/node/door/http/page"
+PAGE = TESTS.parent / "src/node/ports/http/page"
 
 
 def scripts_in(file):

@@ -15,10 +15,10 @@ class EtcdMembers(ProcessTest):
         self.cluster = self.make_cluster(1, etcd=True).form()
 
     def post(self, path, request, node=1):
-        door = http.client.HTTPConnection("127.0.0.1", self.cluster.etcd_port(node), timeout=60)
-        self.addCleanup(door.close)
-        door.request("POST", "/v3/" + path, json.dumps(request))
-        return json.loads(door.getresponse().read())
+        client = http.client.HTTPConnection("127.0.0.1", self.cluster.etcd_port(node), timeout=60)
+        self.addCleanup(client.close)
+        client.request("POST", "/v3/" + path, json.dumps(request))
+        return json.loads(client.getresponse().read())
 
     def change(self, verb, request, node=1):
         """Asks again while the cluster is not ready for the change."""

@@ -44,7 +44,7 @@ class Gate(ProcessTest):
         cluster.stop()
         self.assertEqual(cluster.cairn("upgrade", "--dry-run", "--timeout", "0.2").code, 4)
 
-    def test_a_new_cluster_takes_the_largest_value_by_every_door(self):
+    def test_a_new_cluster_takes_the_largest_value_by_every_port(self):
         cluster = self.make_cluster(1, http=True, etcd=True)
         cluster.form()
         self.assertEqual([request["op"] for request in cluster.chain(1)[1]["requests"]],

@@ -107,26 +107,26 @@ class EtcdHandover(ProcessTest):
         return connection
 
     def test_etcd_moves_the_leader(self):
-        door = self.etcd(1)
-        members = post(door, "cluster/member/list", {})[1]["members"]
+        client = self.etcd(1)
+        members = post(client, "cluster/member/list", {})[1]["members"]
         target = steady_leader(self.cluster) % 3 + 1
         request = {"targetID": members[target - 1]["ID"]}
-        status, _ = post(door, "maintenance/transfer-leadership", request)
+        status, _ = post(client, "maintenance/transfer-leadership", request)
         self.assertEqual((status, self.cluster.leader()), (200, target))
-        status, body = post(door, "maintenance/transfer-leadership", {"targetID": "5"})
+        status, body = post(client, "maintenance/transfer-leadership", {"targetID": "5"})
         self.assertEqual((status, body["message"]), (412, "etcdserver: bad leader transferee"))
 
     def test_a_busy_connection_over_http_is_told_to_go_before_it_is_closed(self):
         cluster = self.cluster
         leader = steady_leader(cluster)
-        door = self.etcd(leader)
+        client = self.etcd(leader)
         statuses = []
 
         def write():
             # The library drops the socket when a response says "Connection: close".
-            while not statuses or door.sock is not None:
+            while not statuses or client.sock is not None:
                 try:
-                    statuses.append(post(door, "kv/put", {"key": "aw==", "value": "dg=="})[0])
+                    statuses.append(post(client, "kv/put", {"key": "aw==", "value": "dg=="})[0])
                 except (OSError, http.client.HTTPException):
                     statuses.append(None)
                     return

@@ -58,7 +58,7 @@ class Help(ProcessTest):
         for verb, text in helps().items():
             examples = re.findall(r"(?m)^  \$ (.*)", text)
             needs_verb = f"Usage: {' '.join(('cairn', *verb))} COMMAND " in text
-            self.assertTrue(examples or needs_verb, f"{verb} needs an example in verb_table.cc")
+            self.assertTrue(examples or needs_verb, f"{verb} needs an example in command_table.cc")
             for example in examples:
                 words = arguments(example)
                 self.assertEqual(tuple(words[:len(verb)]), verb)

@@ -11,7 +11,7 @@ from harness.case import ProcessTest, SharedClusterTest
 from process.health_test import ask
 from harness.tools import require
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "src/node/door/http/page"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "src/node/ports/http/page"
 
 
 class HttpInput(SharedClusterTest):

@@ -22,7 +22,7 @@ class LongPast(ProcessTest):
             done = cluster.cairn("get", "k/", "--prefix", "--at", full, "--count")
             self.assertEqual(done.text.split()[0], "2049")
 
-    def test_every_door_finds_the_keys_behind_many_deleted_ones(self):
+    def test_every_port_finds_the_keys_behind_many_deleted_ones(self):
         cluster = self.make_cluster(1, http=True, etcd=True).form()
         lines = "".join(f"put k/{number:05} v\n" for number in range(40_003))
         self.assertEqual(cluster.cairn("batch", stdin=lines.encode()).code, 0)

@@ -106,11 +106,11 @@ class Restore(_RestoreCase):
         made = self.restore()
         cluster.put("w", "new")
         cluster.settle()
-        door = http.client.HTTPConnection("127.0.0.1", cluster.etcd_port(1), timeout=60)
-        self.addCleanup(door.close)
+        connection = http.client.HTTPConnection("127.0.0.1", cluster.etcd_port(1), timeout=60)
+        self.addCleanup(connection.close)
         watch = {"create_request": {"key": "dw==", "start_revision": lost + 1}}
-        door.request("POST", "/v3/watch", json.dumps(watch))
-        results = (json.loads(line)["result"] for line in door.getresponse())
+        connection.request("POST", "/v3/watch", json.dumps(watch))
+        results = (json.loads(line)["result"] for line in connection.getresponse())
         ended = next(each for each in results if "canceled" in each or "events" in each)
         self.assertEqual(ended.get("compact_revision"), str(made["new_revision"] + 1), ended)
 

@@ -48,7 +48,7 @@ void Stage::Start(NodeId id) {
   options.max_slots_in_flight = options_.slots_in_flight;
   options.max_block_requests = options_.block_requests;
   node.replica = std::make_unique<replica::Replica>(
-      options, node.disk.Recover(node.machine->signers().last), node.machine.get(), now_);
+      options, node.disk.Recover(node.machine->signers().last_slot), node.machine.get(), now_);
 }
 
 void Stage::Crash(NodeId id) {

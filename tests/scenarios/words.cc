@@ -24,11 +24,11 @@ std::string Carried(const std::vector<BlockPtr>& blocks) {
 /// Such as "members 1 2 3 (4 joining)".
 std::string TableWords(const Request& request) {
   std::string words = "members";
-  const MembersRecord record = MembersOf(request).value_or(MembersRecord());
-  for (const Member& member : record.all) {
+  const MembersRecord record = ParseMembersRequest(request).value_or(MembersRecord());
+  for (const Member& member : record.entries) {
     const std::string id = std::to_string(member.id);
-    words +=
-        member.votes() ? " " + id : " (" + id + " " + std::string(NameOfRole(member.role)) + ")";
+    words += member.is_voter() ? " " + id
+                               : " (" + id + " " + std::string(MemberRoleName(member.role)) + ")";
   }
   return words;
 }

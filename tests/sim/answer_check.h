@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/ops/query.h"
+#include "api/ops/scan_query.h"
 #include "base/common/block.h"
 #include "sim/era.h"
 #include "sim/replay.h"
@@ -45,7 +45,8 @@ class AnswerCheck {
   void AddRange(const api::RangeCall& range, bool descending, std::uint64_t count,
                 std::vector<api::Entry> entries);
   /// A scan was read to its end.
-  void AddScan(const ops::Query& query, const ops::Summary& found, std::vector<api::Entry> entries);
+  void AddScan(const ops::ScanQuery& query, const ops::ScanSummary& found,
+               std::vector<api::Entry> entries);
   /// A watch has told what these events have replaced, unless `previous` is empty.
   void AddPrevious(std::vector<api::Entry> events, std::vector<api::Entry> previous);
   /// A client abandoned a write, and then began another one, which was acknowledged. The first one is applied

@@ -25,7 +25,7 @@ bool AreSame(Entries told, const Entries& modelled) {
 Entries RangeOf(const api::RangeCall& range, bool descending, const Entries& changes) {
   std::map<std::string, const api::Entry*> last;
   for (const api::Entry& change : changes) {
-    if (change.revision <= range.revision && kv::IsIn(range, change.key)) {
+    if (change.revision <= range.revision && kv::IsInRange(range, change.key)) {
       last[change.key] = &change;
     }
   }
@@ -46,12 +46,13 @@ Entries RangeOf(const api::RangeCall& range, bool descending, const Entries& cha
 }
 
 /// The entries that the filter passes, in the order of the shape, by a stable sort in memory.
-Entries Arranged(Entries entries, const ops::Shape& shape) {
+Entries Arranged(Entries entries, const ops::ScanShape& shape) {
   const api::RevisionFilter& filter = shape.filter;
   std::erase_if(entries, [&](const api::Entry& entry) {
-    return entry.revision < filter.least || (filter.most != 0 && entry.revision > filter.most) ||
-           entry.created < filter.least_created ||
-           (filter.most_created != 0 && entry.created > filter.most_created);
+    return entry.revision < filter.min_revision ||
+           (filter.max_revision != 0 && entry.revision > filter.max_revision) ||
+           entry.created < filter.min_created ||
+           (filter.max_created != 0 && entry.created > filter.max_created);
   });
   const auto rank = [&](const api::Entry& entry) {
     using ops::SortBy;
@@ -119,9 +120,10 @@ void AnswerCheck::AddReadOnly(const std::string& transaction, const api::Answer&
       });
 }
 
-void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, Entries entries) {
+void AnswerCheck::AddScan(const ops::ScanQuery& query, const ops::ScanSummary& found,
+                          Entries entries) {
   const auto holds = [query, found, told = std::move(entries)](const Entries& changes) {
-    const ops::Shape& shape = query.shape;
+    const ops::ScanShape& shape = query.shape;
     Entries all =
         RangeOf({.from = query.from, .to = query.to, .revision = found.revision}, false, changes);
     std::erase_if(all, [&](const api::Entry& entry) {
@@ -134,9 +136,9 @@ void AnswerCheck::AddScan(const ops::Query& query, const ops::Summary& found, En
       due.resize(shape.limit);
     }
     return AreSame(told, due) && (query.revision == 0 || query.revision == found.revision) &&
-           (!(shape.counts || shape.count_only) || found.count == all.size()) &&
-           (!(shape.counts || shape.finds_next) || found.more == next.has_value()) &&
-           (!shape.finds_next || found.next == next);
+           (!(shape.wants_count || shape.count_only) || found.count == all.size()) &&
+           (!(shape.wants_count || shape.wants_next) || found.more == next.has_value()) &&
+           (!shape.wants_next || found.next == next);
   };
   AddClaim("a scan at revision " + std::to_string(found.revision), found.revision, holds);
 }

@@ -101,12 +101,12 @@ class TwoErasTest : public AnswerCheckTest {
     Put(1, "kept");
     Put(2, "lost");
     AddEra({.end = 100});
-    chain::Closing closing;
-    closing.members = Founders({1});
-    closing.nodes = closing.members.all;
+    chain::ClosingOptions closing;
+    closing.members = InitialMembers({1});
+    closing.nodes = closing.members.entries;
     closing.keys = {{1, {7, {}}}};
-    chain_.back() = chain::SealClosing(*chain_.front(), closing,
-                                       chain::kRevisionEpoch + 1000 * chain::kRevisionTick)
+    chain_.back() = chain::SealClosingBlock(*chain_.front(), closing,
+                                            chain::kRevisionEpoch + 1000 * chain::kRevisionTick)
                         .value();
     Put(3, "new");
     AddEra({.begin = 100, .closing = 2});

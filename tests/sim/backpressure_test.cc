@@ -79,7 +79,7 @@ TEST(BackpressureTest, ALeaderWhoseWriterHangsIsReplaced) {
     const NodeId hung = world.Leader();
     const Load load(&world, 3, 100, kSecond);
     (world.*delay)(hung, 40 * kSecond);
-    world.RunFor(replica::Backpressure::kHungAfter + 5 * kSecond);
+    world.RunFor(replica::Backpressure::kHungTimeout + 5 * kSecond);
     EXPECT_TRUE(cluster.SomeoneWrites(cluster.Except({hung}), kSecond));
     EXPECT_NE(cluster.Words(hung).find("check its disk"), std::string::npos);
     EXPECT_FALSE(world.replica(hung).Learns());

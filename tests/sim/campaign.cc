@@ -54,13 +54,13 @@ void TraceMembers(const World& world, std::ostream& trace) {
     const replica::Replica& replica = world.replica(id);
     std::string line =
         "node " + std::to_string(id) + (replica.IsVoter() ? " votes" : " has no vote");
-    for (const SignerList& list : replica.heads().lists()) {
-      line += "; signers of slot " + std::to_string(list.last) + ":";
+    for (const SignerList& list : replica.heads().signer_lists()) {
+      line += "; signers of slot " + std::to_string(list.last_slot) + ":";
       for (const auto& [node, signer] : list.signers) {
         line += " " + std::to_string(node) + "=" + std::to_string(signer.key.bytes[0]);
       }
     }
-    for (const auto& head : replica.heads().kept()) {
+    for (const auto& head : replica.heads().kept_heads()) {
       line += "; kept head " + std::to_string(head.size);
     }
     trace << line << "; waits for: " << replica.ReportMembers().waits << '\n';
@@ -97,7 +97,7 @@ std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clie
   if (choked == 0 || world.roll().voters().size() < 3) {
     return std::nullopt;
   }
-  world.ChokePort(choked, replica::SizeOf(paxos::Heartbeat{}));
+  world.ChokePort(choked, replica::ApproximateSize(paxos::Heartbeat{}));
   std::ranges::for_each(clients, [](const auto& client) { client->Resume(); });
   const Slot decided = world.decided();
   const auto is_replaced = [&] {

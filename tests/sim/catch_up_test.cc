@@ -164,11 +164,11 @@ TEST(DistantCatchUpTest, ANodeStopsFetchingAndFollowsTheLeaderUnderSteadyWrites)
     ASSERT_TRUE(world.RunUntil([&] { return world.decided() > 400; }, 60 * kSecond));
     world.Start(late);
     world.RunFor(5 * kSecond);
-    const auto fetched = world.replica(late).transfer().learner().fetched();
+    const auto fetched = world.replica(late).transfer().block_fetcher().fetched();
     const Slot decided = world.decided();
     world.RunFor(5 * kSecond);
     EXPECT_GT(world.disk(late).head().tip, decided) << "seed " << seed;
-    EXPECT_EQ(world.replica(late).transfer().learner().fetched(), fetched) << "seed " << seed;
+    EXPECT_EQ(world.replica(late).transfer().block_fetcher().fetched(), fetched) << "seed " << seed;
     EXPECT_EQ(cluster.Trouble(), "none");
   }
 }

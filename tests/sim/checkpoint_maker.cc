@@ -37,7 +37,7 @@ class Padded final : public kv::TableView {
 };
 
 Result<CheckpointPtr> ReadBack(const std::string& bytes, std::size_t padding, const Disk& disk) {
-  const Result<checkpoint::FileReader> reader = checkpoint::FileReader::Of(bytes);
+  const Result<checkpoint::FileReader> reader = checkpoint::FileReader::FromString(bytes);
   if (!reader.ok()) {
     return reader.status();
   }

@@ -20,7 +20,7 @@ SharedByMembers FindSharedByMembers(const World& world) {
   std::vector<NodeId> ids = world.ids();
   std::erase_if(ids, [&world](NodeId id) { return !world.IsMember(id); });
   const CheckpointPtr base = world.disk(ids.front()).base();
-  std::size_t parts = base ? base->reader.index()->parts() : 0;
+  std::size_t parts = base ? base->reader.index()->part_count() : 0;
   Slot lowest = 1;
   Slot highest = world.decided();
   for (const NodeId id : ids) {

@@ -80,8 +80,8 @@ struct Describer {
     return "AskMemory " + std::to_string(m.number);
   }
   std::string operator()(const replica::TellMemory& m) const {
-    return "TellMemory " + std::to_string(m.number) + " accused " + std::to_string(m.seen.accused) +
-           " commits " + std::to_string(m.seen.commits);
+    return "TellMemory " + std::to_string(m.number) + " accused " +
+           std::to_string(m.seen.suspect_run_id) + " commits " + std::to_string(m.seen.commits);
   }
   std::string operator()(const replica::AskHead& m) const {
     return "AskHead " + std::to_string(m.size) + " kept " + std::to_string(m.kept);

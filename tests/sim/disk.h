@@ -135,10 +135,10 @@ class Disk {
     const CheckpointPtr file = FileAt(ask.slot);
     const checkpoint::Index& index = *file->reader.index();
     if (ask.of_index) {
-      return replica::PieceOfIndex(ask, index.bytes());
+      return replica::MakeIndexChunk(ask, index.bytes());
     }
-    if (ask.at < index.parts() && (file != base_ || rotten_part_ != ask.at)) {
-      part.bytes = file->bytes.substr(index.OffsetOf(ask.at), index.LengthOf(ask.at));
+    if (ask.at < index.part_count() && (file != base_ || rotten_part_ != ask.at)) {
+      part.bytes = file->bytes.substr(index.PartOffset(ask.at), index.PartLength(ask.at));
     }
     return part;
   }
@@ -174,8 +174,8 @@ class Disk {
         signers, [this](Slot slot) { return IsRotten(slot) ? nullptr : ReadKept(slot); });
   }
   /// `applied`: the slot of the node's state, which shows that its block is decided.
-  [[nodiscard]] replica::Recovered Recover(Slot signers, Slot applied = 0) const {
-    replica::Recovered recovered{head_, {}, {}, commits_};
+  [[nodiscard]] replica::RecoveredState Recover(Slot signers, Slot applied = 0) const {
+    replica::RecoveredState recovered{head_, {}, {}, commits_};
     recovered.head.decided = std::max(head_.decided, applied);
     recovered.heads = ReadSigners(signers);
     recovered.heads.kept = heads_;

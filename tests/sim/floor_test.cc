@@ -63,7 +63,7 @@ TEST(FloorTest, TheFirstNewLeaderRaisesTheClusterAndTheNodesCanGoBack) {
     s.world.Terminate(leader, 100'000);
     ASSERT_TRUE(s.Writes(s.Except({leader}).front(), 5 * kSecond));
     ASSERT_TRUE(s.Reaches(kFloorVersion)) << s.Trouble();
-    EXPECT_NE(s.world.machine(leader).members().changed, 0U);
+    EXPECT_NE(s.world.machine(leader).members().changed_slot, 0U);
 
     s.Install(s.world.ids(), Release::kPrevious);
     s.world.RunFor(kSecond);

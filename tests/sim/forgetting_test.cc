@@ -3,7 +3,7 @@
 // src/core/paxos/rules.h argues why this is safe. Beside the campaign, these tests try the cases that a
 // person causes. A restored backup is sound but old, and only the other nodes can tell. So the
 // tests restore backups where the nodes that relied on the later messages can be heard; no more can
-// be promised (src/core/replica/fencing/peer_memory.h).
+// be promised (src/core/replica/fencing/peer_run_tracker.h).
 
 #include <gtest/gtest.h>
 

@@ -204,7 +204,7 @@ Invariants::Breach Invariants::OneChangeAtATime(NodeId node, const replica::Ledg
                                                 const Disk& disk) {
   const Slot known = std::max<Slot>(disk.head().decided, 1);
   const auto is_undecided_table = [known](const BlockPtr& block) {
-    return block->slot() > known && NamesMembers(*block);
+    return block->slot() > known && ChangesMembers(*block);
   };
   if (std::ranges::none_of(write.blocks, is_undecided_table) ||
       std::ranges::count_if(disk.blocks(), is_undecided_table) < 2) {

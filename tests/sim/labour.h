@@ -1,6 +1,6 @@
 #pragma once
 // The processor time that a node's turn takes, depending on the work in it. During a turn the node
-// receives nothing: arriving messages are queued, and are taken in the shares that core/engine/shares.h
+// receives nothing: arriving messages are queued, and are taken in the shares that core/engine/time_budgets.h
 // gives.
 
 #include <algorithm>

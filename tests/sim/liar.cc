@@ -143,7 +143,7 @@ class Liar {
   void operator()(replica::TellMemory& m) {
     Any(&m.number);
     Number(&m.seen.commits);
-    Any(&m.seen.accused);
+    Any(&m.seen.suspect_run_id);
   }
   void operator()(replica::AskHead& m) {
     Number(&m.size);
@@ -189,7 +189,7 @@ class Liar {
 bool Exaggerate(replica::Inbound* inbound, Incarnation told_incarnation, std::uint64_t told_life,
                 Random& dice) {
   Liar liar(dice);
-  replica::Seen& seen = inbound->seen;
+  replica::SeenStamp& seen = inbound->seen;
   if (dice.Chance(0.5)) {
     std::visit(liar, inbound->message);
   } else if (dice.Chance(0.3)) {
@@ -198,17 +198,17 @@ bool Exaggerate(replica::Inbound* inbound, Incarnation told_incarnation, std::ui
     return true;
   } else {
     liar.Any(&inbound->incarnation);
-    liar.Any(&inbound->stamp.life);
+    liar.Any(&inbound->stamp.run_id);
     liar.Number(&inbound->stamp.commits);
-    liar.Low(&inbound->stamp.began);
-    liar.Number(&inbound->stamp.began);
+    liar.Low(&inbound->stamp.commits_at_start);
+    liar.Number(&inbound->stamp.commits_at_start);
     liar.Any(&seen.incarnation);
-    liar.Any(&seen.accused);
-    liar.Any(&seen.life);
+    liar.Any(&seen.suspect_run_id);
+    liar.Any(&seen.run_id);
     liar.Number(&seen.commits);
   }
   liar.Tell();
-  return inbound->stamp.began <= inbound->stamp.commits;
+  return inbound->stamp.commits_at_start <= inbound->stamp.commits;
 }
 
 }  // namespace cairn::sim

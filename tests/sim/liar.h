@@ -12,8 +12,8 @@
 //   matched, from, last, number limited by what the receiver has or asked
 //   incarnation        unknown to the chain: no vote
 //   stamp.*, seen.*    not believed when said once, a leap of commits not when said twice
-//                      (peer_memory.h); a message against the receiver's own life makes it ask, and
-//                      it votes for nothing until it has the answer (doubts.h)
+//                      (peer_run_tracker.h); a message against the receiver's own life makes it ask, and
+//                      it votes for nothing until it has the answer (suspicion_tracker.h)
 //
 // In a client's call: an extreme sequence, first_open or session_base hurts only the session of
 // that client (core/kv/sessions.h); slots of a chain call are limited to the chain; nodes of a fault

@@ -322,7 +322,7 @@ TEST(MembersInAClusterTest, AChangeIsOpenUntilItsHeadIsKeptAndNoOtherBegins) {
   s.world.RunFor(kSecond);
   EXPECT_EQ(s.Voters(), 1U);
   EXPECT_FALSE(removal->has_value());
-  EXPECT_EQ(s.Ask(Wanted::kAdd, 3).refusal, api::ChangeRefusal::kChangeOpen);
+  EXPECT_EQ(s.Ask(Wanted::kAdd, 3).refusal, api::ChangeRefusal::kChangeInProgress);
   s.world.LoseWhere({});
   EXPECT_EQ(s.Await(removal).code, Code::kOk) << s.Trouble();
 }
@@ -358,7 +358,8 @@ TEST(MembersInAClusterTest, ARemovalIsRefusedWhileAReadmissionIsDue) {
   });
   ASSERT_TRUE(s.world.LoseDisk(s.followers[0]));
   s.world.RunFor(2 * kSecond);
-  EXPECT_EQ(s.Ask(Wanted::kRemove, s.followers[1]).refusal, api::ChangeRefusal::kReadmissionDue);
+  EXPECT_EQ(s.Ask(Wanted::kRemove, s.followers[1]).refusal,
+            api::ChangeRefusal::kReadmissionPending);
   EXPECT_EQ(s.Voters(), 5U) << s.Trouble();
 }
 

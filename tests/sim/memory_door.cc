@@ -22,7 +22,7 @@ constexpr std::array<SmallLimit, 8> kSmallLimits = {{
     {&kv::PartLimits::blocks, 4, Situation::kPartEndedByBlocks},
     {&kv::PartLimits::block_bytes, 16'000, Situation::kPartEndedByBlockBytes},
     {&kv::PartLimits::versions, 40, Situation::kPartEndedByVersions},
-    {&kv::PartLimits::counted_back, 4, Situation::kPartEndedByCountingBack},
+    {&kv::PartLimits::lookups, 4, Situation::kPartEndedByCountingBack},
 }};
 
 bool HasRest(const api::RangeCall& call, const api::RangePart& part, Revision present) {
@@ -65,7 +65,7 @@ void MemoryDoor::Reply(const engine::ReturnAddress& to, const api::ReplyBody& bo
 }
 
 void MemoryDoor::ReplyWithRange(const engine::ReturnAddress& to, api::RangePart&& part) {
-  CheckPart(*range_, part, env_->sizes.part);
+  CheckPart(*range_, part, env_->sizes.part_limits);
   has_rest_ = HasRest(*range_, part, env_->machine->revision());
   Queue(to, std::move(part));
 }
@@ -107,8 +107,8 @@ void MemoryDoor::ServeDeferred(const std::function<std::size_t(engine::InboundCa
     if (range_ == nullptr) {
       return serve(call);
     }
-    kv::PartLimits& limits = env_->sizes.part = {};
-    limits.kept_bytes = random_->Chance(0.3) ? 0 : limits.kept_bytes;
+    kv::PartLimits& limits = env_->sizes.part_limits = {};
+    limits.cache_bytes = random_->Chance(0.3) ? 0 : limits.cache_bytes;
     const SmallLimit& small = kSmallLimits.at(random_->Below(kSmallLimits.size()));
     limits.*small.limit = 1 + random_->Below(small.most);
     has_rest_.reset();

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/common/by_node.h"
+#include "base/common/node_map.h"
 #include "core/kv/table.h"
 #include "core/replica/replica.h"
 #include "core/replica/transfer/startup_transfer.h"
@@ -113,10 +113,11 @@ struct SimulatedNode {
   bool holes_known = false;    // this life knows that a block has rotted
   bool has_found_rot = false;  // It stops at the end of this turn.
   Micros full_until = 0;
-  std::size_t reserve = 0;                               // bytes, while the disk is full
-  replica::Room room = replica::Room::kFree;             // as the replica knows it
-  replica::Room room_when_taken = replica::Room::kNone;  // the last block that waits for a write
-  replica::Room room_before_turn = replica::Room::kFree;
+  std::size_t reserve = 0;                                   // bytes, while the disk is full
+  replica::DiskSpace room = replica::DiskSpace::kAvailable;  // as the replica knows it
+  replica::DiskSpace room_when_taken =
+      replica::DiskSpace::kExhausted;  // the last block that waits for a write
+  replica::DiskSpace room_before_turn = replica::DiskSpace::kAvailable;
   Micros clock_offset = 0;
   Micros clock = 0;      // of the replica, when it was last read
   Micros looked_at = 0;  // the time of that reading
@@ -124,8 +125,8 @@ struct SimulatedNode {
   Micros paused_until = 0;
   Micros slow_until = 0;
   Micros slow_sync = 0;
-  Micros stood = 0;                // the time for which long syncs have stopped the replica's clock
-  ByNode<paxos::Heartbeat> beats;  // the last one to each node
+  Micros stood = 0;  // the time for which long syncs have stopped the replica's clock
+  NodeMap<paxos::Heartbeat> beats;  // the last one to each node
   // When each node has confirmed the large blocks that this one has sent it.
   std::array<Micros, kMaxNodes + 1> blocks_confirmed_at = {};
   bool moved_out = false;  // its address is that of its copy

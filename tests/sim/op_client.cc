@@ -78,7 +78,7 @@ void OpClient::Schedule(OpDriver* driver) {
 
 void OpClient::Begin(OpDriver* driver) {
   if (idle() && random_.Chance(abandoned_.empty() ? 0.01 : 0.3)) {
-    ahead_ += ops::kSessionIdle;
+    ahead_ += ops::kSessionIdleTimeout;
   }
   if (random_.Chance(0.08)) {
     Reconnect(driver);
@@ -99,11 +99,11 @@ void OpClient::Begin(OpDriver* driver) {
   }
 }
 
-ops::Terms OpClient::AnyTerms() {
+ops::Timeouts OpClient::AnyTerms() {
   return {.deadline =
               drivers_[0].now() + random_.Between(1, random_.Chance(0.3) ? 200'000 : 3 * kSecond),
-          .patience = random_.Between(100'000, kSecond),
-          .past_patience = kSecond};
+          .timeout = random_.Between(100'000, kSecond),
+          .past_read_timeout = kSecond};
 }
 
 void OpClient::Wrote(const OpDriver& driver, const Begun& begun, const api::Answer& answer) {
@@ -165,14 +165,14 @@ void OpClient::Transact(OpDriver* driver) {
   for (auto* const branch : {&transaction.then, &transaction.otherwise}) {
     branch->emplace(branch->begin() + std::ssize(*branch) / 2, api::TxnGet{{"u", ""}});
   }
-  const auto op = std::make_shared<ops::Transact>(&session_, transaction, std::vector<ops::Shape>(),
-                                                  AnyTerms());
+  const auto op = std::make_shared<ops::Transact>(&session_, transaction,
+                                                  std::vector<ops::ScanShape>(), AnyTerms());
   const auto parts = std::make_shared<std::vector<api::TxnPart>>();
   const auto on_output = [op, parts] {
-    parts->resize(op->piece().index + 1);
+    parts->resize(op->output_info().index + 1);
     AppendPlain(op->entries(), &parts->back().entries);
-    parts->back().count = op->piece().count;
-    parts->back().more = op->piece().more;
+    parts->back().count = op->output_info().count;
+    parts->back().more = op->output_info().more;
   };
   driver->Run(op, on_output, [=, this, begun = Now()] {
     api::Answer answer = op->answer();
@@ -210,7 +210,7 @@ void OpClient::DeleteRange(OpDriver* driver) {
       });
 }
 
-ops::Query OpClient::AnyQuery() {
+ops::ScanQuery OpClient::AnyQuery() {
   const auto maybe = [this](std::uint64_t most) {
     return random_.Chance(0.25) ? 1 + random_.Below(most) : 0;
   };
@@ -220,17 +220,17 @@ ops::Query OpClient::AnyQuery() {
           .shape = {.limit = maybe(3) + maybe(6),
                     .keys_only = random_.Chance(0.3),
                     .count_only = random_.Chance(0.1),
-                    .counts = random_.Chance(0.5),
-                    .finds_next = random_.Chance(0.5),
-                    .filter = {.least = known(), .most_created = known() + maybe(50)},
+                    .wants_count = random_.Chance(0.5),
+                    .wants_next = random_.Chance(0.5),
+                    .filter = {.min_revision = known(), .max_created = known() + maybe(50)},
                     .sort = static_cast<ops::SortBy>(maybe(4)),
                     .descending = random_.Chance(0.3)},
           .lease = random_.Chance(0.1) ? 1 + random_.Below(3) : 0,
           .revision = known(),
-          .memory = random_.Between(1, 2000)};
+          .max_buffer_bytes = random_.Between(1, 2000)};
 }
 
-void OpClient::Scan(OpDriver* driver, const ops::Query& query) {
+void OpClient::Scan(OpDriver* driver, const ops::ScanQuery& query) {
   const auto op = std::make_shared<ops::Scan>(query, AnyTerms());
   const auto entries = std::make_shared<std::vector<api::Entry>>();
   const auto on_output = [this, op, entries] {
@@ -241,7 +241,7 @@ void OpClient::Scan(OpDriver* driver, const ops::Query& query) {
     }
   };
   driver->Run(op, on_output, [=, this, called = world_->now()] {
-    const ops::Summary& found = op->summary();
+    const ops::ScanSummary& found = op->summary();
     if (op->status().ok()) {
       world_->Note(Situation::kScanEnded);
       answers_->AddScan(query, found, *entries);
@@ -255,7 +255,7 @@ void OpClient::Scan(OpDriver* driver, const ops::Query& query) {
       return Schedule(driver);
     }
     // Like etcd's clients, it reads the next page of the list at the same revision from any node.
-    ops::Query next = query;
+    ops::ScanQuery next = query;
     next.from = api::KeyAfter(entries->back().key);
     next.revision = found.revision;
     world_->Note(Situation::kNextPageRead);
@@ -278,17 +278,18 @@ void OpClient::Reconnect(OpDriver* driver) {
                                                  : "";
     const auto watched =
         std::make_shared<AnswerCheck::Watched>(AnswerCheck::Watched{since, since, 0, from, to});
-    const auto op = std::make_shared<ops::Watch>(ops::WatchQuery{.from = from,
-                                                                 .to = to,
-                                                                 .after = ops::Position{since},
-                                                                 .previous = previous,
-                                                                 .goes_on = random_.Chance(0.5),
-                                                                 .wait_ms = 0},
-                                                 AnyTerms());
+    const auto op =
+        std::make_shared<ops::Watch>(ops::WatchQuery{.from = from,
+                                                     .to = to,
+                                                     .after = ops::WatchPosition{since},
+                                                     .previous = previous,
+                                                     .is_continuation = random_.Chance(0.5),
+                                                     .wait_ms = 0},
+                                     AnyTerms());
     const auto on_output = [this, op, watched] {
       answers_->AddPrevious(op->entries(), op->previous());
       // The start is a guess. If a restore has skipped it, a node that is behind only echoes it.
-      if (op->position() != ops::Position{watched->since}) {
+      if (op->position() != ops::WatchPosition{watched->since}) {
         answers_->AddEvents(watched.get(), op->position().revision, op->entries());
       }
       if (op->position().revision >= watched_.revision || stopped_ || random_.Chance(0.3)) {
@@ -305,7 +306,7 @@ void OpClient::Watch(OpDriver* driver) {
   const auto op = std::make_shared<ops::Watch>(ops::WatchQuery{.from = "u",
                                                                .after = position_,
                                                                .previous = random_.Chance(0.5),
-                                                               .goes_on = true,
+                                                               .is_continuation = true,
                                                                .wait_ms = wait_ms},
                                                AnyTerms());
   const auto on_output = [this, op] {
@@ -324,7 +325,7 @@ void OpClient::Watch(OpDriver* driver) {
       // During a restore it may have held later changes, whose previous values it could not read.
       const Revision seen = era != world_->era()
                                 ? op->compacted()
-                                : position_.revision + (position_.within() ? 1 : 0);
+                                : position_.revision + (position_.is_mid_revision() ? 1 : 0);
       answers_->AddCutOff(&watched_, seen, op->compacted(), pruned);
       position_ = {watched_.revision};
     }

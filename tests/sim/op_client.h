@@ -43,14 +43,14 @@ class OpClient final : public Worker {
   void Write(OpDriver* driver);
   void Transact(OpDriver* driver);
   void DeleteRange(OpDriver* driver);
-  void Scan(OpDriver* driver, const ops::Query& query);
+  void Scan(OpDriver* driver, const ops::ScanQuery& query);
   void Watch(OpDriver* driver);
   /// Resumes several watches in the past at one node, where they share their reads.
   void Reconnect(OpDriver* driver);
   /// Tells the checks how a write has ended. `answer` has its code.
   void Wrote(const OpDriver& driver, const Begun& begun, const api::Answer& answer);
-  [[nodiscard]] ops::Terms AnyTerms();
-  [[nodiscard]] ops::Query AnyQuery();
+  [[nodiscard]] ops::Timeouts AnyTerms();
+  [[nodiscard]] ops::ScanQuery AnyQuery();
 
   World* world_;
   History* history_;
@@ -63,7 +63,7 @@ class OpClient final : public Worker {
   std::deque<OpDriver> resumed_;              // These drive the watches of Reconnect.
   std::vector<AnswerCheck::Name> abandoned_;  // that no acknowledged write has followed yet
   std::size_t era_ = 0;                       // of those
-  ops::Position position_{1};                 // of one watch that goes on over all faults
+  ops::WatchPosition position_{1};            // of one watch that goes on over all faults
   AnswerCheck::Watched watched_;
   std::uint64_t values_ = 0;
   std::uint64_t stops_ = 0;

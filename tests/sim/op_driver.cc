@@ -86,9 +86,9 @@ void OpDriver::Send(api::CallBody call) {
     // The pause after a refusal is short, and a cancellation at any time seldom meets it.
     if (const auto* answer = std::get_if<api::Answer>(&reply);
         answer != nullptr && answer->code == Code::kUnavailable && random_->Chance(0.3)) {
-      CancelAfter(random_->Below(ops::kPause));
+      CancelAfter(random_->Below(ops::kRetryDelay));
     }
-    op_->Take(std::move(reply));
+    op_->OnReply(std::move(reply));
     Pump();
   };
   world_->At(world_->now() + held,

@@ -116,7 +116,7 @@ class Striker {
 
   /// Chokes a node's port or single directions for a while. Most blocks have only some hundred bytes.
   void ChokeLinks() {
-    const std::size_t bytes = dice_.Between(replica::SizeOf(paxos::Heartbeat{}), 600);
+    const std::size_t bytes = dice_.Between(replica::ApproximateSize(paxos::Heartbeat{}), 600);
     if (dice_.Chance(0.6)) {
       world_->ChokePort(dice_.Chance(0.6) ? LeaderOrAny() : Any(), bytes);
     }
@@ -549,7 +549,7 @@ Plan PlanOf(std::uint64_t seed) {
   if (seed % kPlansAHardship == 0) {
     plan.hardship = HardshipOf(seed);
     if (plan.world.nodes == 2) {
-      // A third retry makes an outage (core/paxos/patience.h), which takes the majority from two nodes.
+      // A third retry makes an outage (core/paxos/timeouts.h), which takes the majority from two nodes.
       plan.hardship->most_retries = 2;
     }
     plan.world.max_sessions = 1000;  // or its clients would be refused for lack of room

@@ -20,13 +20,14 @@ Process::Process(World* world, NodeId id)
       node_(world->nodes_.at(id)),
       random_(world->options_.seed * 2'750'159 + node_.life * 32 + id),
       env_{World::IdOf(id), node_.machine.get(), this, this},
-      calls_(&env_, node_.replica.get(), (node_.life * 32 + id) << 32,
-             {.serve = [this](engine::InboundCall& call) { return Serve(call); },
-              .prove = [this](const auto& limit) { world_.ComputeStatements(id_, limit); }}) {
+      calls_(
+          &env_, node_.replica.get(), (node_.life * 32 + id) << 32,
+          {.serve = [this](engine::InboundCall& call) { return Serve(call); },
+           .advance_proofs = [this](const auto& limit) { world_.ComputeStatements(id_, limit); }}) {
   env_.sizes = {.undo_bytes = kUndoLimits.at(random_.Below(kUndoLimits.size())),
                 .filter_bits = random_.Below(2) * 256,
-                .swept_rows = random_.Between(2, 50),
-                .lag = random_.Below(2) * random_.Below(40)};
+                .sweep_rows_per_step = random_.Between(2, 50),
+                .watch_lag_threshold = random_.Below(2) * random_.Below(40)};
 }
 
 // --- the turn
@@ -36,7 +37,7 @@ void Process::SetEra(const Hash& era) {
   world_.Note(Situation::kEraTaken);
 }
 
-void Process::AfterTake(const replica::Effects& effects) {
+void Process::AfterTakeEffects(const replica::Effects& effects) {
   is_in_lost_era_ = world_.IsInLostEra(id_, effects.write);
   if (is_in_lost_era_) {
     return;
@@ -45,7 +46,8 @@ void Process::AfterTake(const replica::Effects& effects) {
   if (!effects.write.needed) {
     return;
   }
-  const replica::Room when_taken = std::exchange(node_.room_when_taken, replica::Room::kNone);
+  const replica::DiskSpace when_taken =
+      std::exchange(node_.room_when_taken, replica::DiskSpace::kExhausted);
   world_.TakeFromReserve(id_, std::min(node_.room_before_turn, when_taken), effects.write);
   if (!World::IsCopy(id_)) {
     world_.CheckGate(id_, effects.write.blocks);
@@ -118,9 +120,9 @@ void Process::AfterApply(const replica::Effects& /*effects*/) {
   }
 }
 
-void Process::Answer(std::vector<replica::LocalAnswer> answers) {
+void Process::DeliverAnswers(std::vector<replica::LocalAnswer> answers) {
   for (replica::LocalAnswer& answer : answers) {
-    if (!calls_.Answer(std::move(answer))) {
+    if (!calls_.HandleAnswer(std::move(answer))) {
       world_.Fail("a request was answered twice");
     }
   }
@@ -132,7 +134,7 @@ std::optional<paxos::Blocks> Process::ReadBlocks(const replica::ServeBlocks& ser
 
 // --- calls
 
-engine::TimeIsUp Process::Limit(Micros time) {
+engine::TimeIsUp Process::StartTimeLimit(Micros time) {
   return [this, until = node_.worked + time] {
     return node_.worked >= until || (world_.options_.labour.none() && random_.Chance(0.05));
   };
@@ -155,7 +157,7 @@ std::size_t Process::Serve(engine::InboundCall& call) {
     welcome.leader = node_.replica->Report().leader;
   }
   door_.Reply(call.address, welcome);
-  return engine::kSmallReply;
+  return engine::kSmallReplyBytes;
 }
 
 Result<BlockPtr> Process::ReadBlock(Slot slot) {

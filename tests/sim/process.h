@@ -23,19 +23,19 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
 
  private:
   void Send(const std::vector<replica::Outbound>& messages) override;
-  void Answer(std::vector<replica::LocalAnswer> answers) override;
+  void DeliverAnswers(std::vector<replica::LocalAnswer> answers) override;
   void SetEra(const Hash& era) override;
   bool BeginCommit(const replica::LedgerWrite& write) override;
   [[nodiscard]] bool IsDurable() const override { return is_durable_; }
   Micros EndCommit(const replica::LedgerWrite& /*write*/) override { return sync_; }
   std::optional<paxos::Blocks> ReadBlocks(const replica::ServeBlocks& serve) override;
-  void AfterTake(const replica::Effects& effects) override;
+  void AfterTakeEffects(const replica::Effects& effects) override;
   void BeforeVotes() override;
   void BeforeApply() override;
   void AfterApply(const replica::Effects& effects) override;
 
   Micros Now() override { return world_.now(); }
-  engine::TimeIsUp Limit(Micros time) override;
+  engine::TimeIsUp StartTimeLimit(Micros time) override;
 
   Result<BlockPtr> ReadBlock(Slot slot) override;
   std::size_t ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) override;
@@ -44,7 +44,7 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   std::uint64_t SnapshotGeneration() override { return node_.machine->applied() / 16; }
   Result<kv::Table*> OpenIndex() override;
   Status DiscardIndex() override;
-  void DeferIndexMerges(bool /*defers*/) override {}
+  void DeferIndexCompactions(bool /*defers*/) override {}
   void ShrinkIndex() override {}
   void DeleteIndex() override;
   [[nodiscard]] bool IsIndexBusy() const override { return false; }

@@ -16,20 +16,20 @@ void Prover::Follow(NodeId node) {
     for (std::size_t level = 0; level < entries.size(); ++level) {
       levels_[level].push_back(entries[level]);
     }
-    if (chain::SkipIn(*block)) {
+    if (chain::FindSkipTarget(*block)) {
       trusted.recoveries.insert({block->slot(), block->hash});
     }
-    if (std::ranges::any_of(block->requests, NamesSigners)) {
+    if (std::ranges::any_of(block->requests, IsIdentifyRequest)) {
       changes_.push_back(block);
-      trusted.cluster_key = chain::OriginOf(changes_.front()->hash);
+      trusted.cluster_key = chain::MakeOrigin(changes_.front()->hash);
     }
   }
 }
 
-chain::Archive Prover::ArchiveOf(NodeId node) {
+chain::ProofSource Prover::ArchiveOf(NodeId node) {
   Follow(node);
-  const chain::SubtreeRoot roots =
-      chain::FromLevels([this](std::size_t level, std::uint64_t first, std::size_t count) {
+  const chain::SubtreeRootFn roots =
+      chain::MakeSubtreeRootFn([this](std::size_t level, std::uint64_t first, std::size_t count) {
         const auto begin = levels_.at(level).begin() + static_cast<std::ptrdiff_t>(first);
         return std::vector<Hash>(begin, begin + static_cast<std::ptrdiff_t>(count));
       });
@@ -38,14 +38,14 @@ chain::Archive Prover::ArchiveOf(NodeId node) {
     return is_new ? known->second = roots(begin, end) : known->second;
   };
   const replica::Heads& heads = world_->replica(node).heads();
-  chain::Archive archive{once, {}, {}};
+  chain::ProofSource archive{once, {}, {}};
   if (const CheckpointPtr& base = world_->disk(node).base()) {
     archive.tiles = base->tiles;
   }
-  for (const SignerList& list : heads.lists()) {
-    archive.changes.push_back(world_->disk(node).ReadKept(list.last));
+  for (const SignerList& list : heads.signer_lists()) {
+    archive.key_changes.push_back(world_->disk(node).ReadKept(list.last_slot));
   }
-  for (const replica::HeadToKeep& head : heads.kept()) {
+  for (const replica::HeadToKeep& head : heads.kept_heads()) {
     archive.heads.push_back(head.note);
   }
   return archive;
@@ -143,8 +143,8 @@ std::optional<std::string> Prover::ProvesEntries() {
   const NodeId stray =
       signatures.begin()->first == node ? signatures.rbegin()->first : signatures.begin()->first;
   // Two signers can't tell which of them is wrong, and a long range may end before the stray key.
-  if (stray == node || world.replica(node).heads().lists().back().signers.size() < 3 ||
-      !chain::DecodeStatement(proof->statement->body)->next.empty()) {
+  if (stray == node || world.replica(node).heads().signer_lists().back().signers.size() < 3 ||
+      !chain::DecodeStatement(proof->statement->body)->next_key.empty()) {
     return std::nullopt;
   }
   world.SetStrayNode(stray);

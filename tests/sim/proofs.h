@@ -35,7 +35,7 @@ class Prover {
   [[nodiscard]] Result<chain::Proof> ProveNewestHead(NodeId node);
 
   /// The recoveries that the stranger accepts: at first only the closing blocks of restores.
-  chain::Trusted trusted;
+  chain::TrustAnchors trusted;
 
  private:
   [[nodiscard]] Status Prove(NodeId node);
@@ -44,7 +44,7 @@ class Prover {
   [[nodiscard]] Result<chain::Proof> ProveEntries(NodeId node);
   [[nodiscard]] bool AcceptsSignaturesOfTheHead(chain::Proof proof) const;
   /// Valid while this object lives.
-  [[nodiscard]] chain::Archive ArchiveOf(NodeId node);
+  [[nodiscard]] chain::ProofSource ArchiveOf(NodeId node);
   /// Adds the blocks that the node has applied to the history.
   void Follow(NodeId node);
 

@@ -32,7 +32,7 @@ class Proving : public Scenario {
   void LoseKeys(const std::vector<NodeId>& nodes) { Change(nodes, &Disk::LoseKey); }
   [[nodiscard]] std::size_t Alarmed() const {
     return static_cast<std::size_t>(std::ranges::count_if(world.ids(), [this](NodeId node) {
-      return world.Up(node) && world.replica(node).heads().lost().has_value();
+      return world.Up(node) && world.replica(node).heads().lost_proofs().has_value();
     }));
   }
   /// Does what `cairn key recover` does. Then all prove, but only to who accepts its block.
@@ -88,12 +88,12 @@ TEST(ProvingTest, ANodeThatStartsWithItsListOfSignersInAHoleProves) {
     ASSERT_TRUE(cluster.Writes(1, kSecond));
   }
   cluster.world.RunFor(kSecond);
-  const Slot list = cluster.world.machine(2).signers().last;
+  const Slot list = cluster.world.machine(2).signers().last_slot;
   ASSERT_TRUE(cluster.world.RotBlock(2, list - 1));
   cluster.world.Kill(2);
   cluster.world.Start(2);
   ASSERT_TRUE(cluster.world.Up(2));
-  EXPECT_EQ(cluster.world.replica(2).heads().missing(), list);
+  EXPECT_EQ(cluster.world.replica(2).heads().missing_slot(), list);
   ASSERT_TRUE(cluster.Form(5 * kSecond));
   EXPECT_EQ(cluster.prover.AllProve(), std::nullopt);
 }
@@ -177,7 +177,7 @@ TEST(ProvingTest, ASilentNodeWithTheMissingKeyIsNamed) {
   cluster.world.Kill(3);
   cluster.LoseKeys({2});
   cluster.world.RunFor(5 * kSecond);
-  const auto lost = cluster.world.replica(1).heads().lost();
+  const auto lost = cluster.world.replica(1).heads().lost_proofs();
   ASSERT_TRUE(lost.has_value());
   EXPECT_NE(api::Describe(*lost).find("Start node 3"), std::string::npos) << api::Describe(*lost);
   cluster.world.Start(3);
@@ -202,7 +202,8 @@ TEST(ProvingTest, AReadmissionDoesNotWaitForEverForKeysThatAreGone) {
   Proving cluster(3, 1);
   cluster.LoseKeys({1, 2});
   ASSERT_TRUE(cluster.world.LoseDisk(3));
-  ASSERT_TRUE(cluster.Form(replica::Newcomers::kLongestWait + 3 * kSecond)) << cluster.Trouble();
+  ASSERT_TRUE(cluster.Form(replica::ReadmissionTracker::kMaxWait + 3 * kSecond))
+      << cluster.Trouble();
   cluster.world.RunFor(3 * kSecond);
   cluster.ExpectOneRecoveryHelps();
 }

@@ -83,10 +83,10 @@ void RangeReader::Watch(client::Client& client) {
     const Revision pruned = world_->PrunedUpTo(result.revision - 1);
     world_->Note(watched_.revision < pruned ? Situation::kWatchEndedByABase
                                             : Situation::kWatchCutOff);
-    answers_->AddCutOff(&watched_, watch_.revision + (watch_.place != 0 ? 1 : 0), result.revision,
-                        pruned);
+    answers_->AddCutOff(&watched_, watch_.revision + (watch_.change_offset != 0 ? 1 : 0),
+                        result.revision, pruned);
     watch_.revision = watched_.revision;
-    watch_.place = 0;
+    watch_.change_offset = 0;
   }
   if (!result.ok()) {
     return;

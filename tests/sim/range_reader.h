@@ -29,7 +29,7 @@ class RangeReader {
   World* world_;
   AnswerCheck* answers_;
   Random* random_;
-  api::RangeCall watch_{.from = "u", .revision = 1, .goes_on = true};
+  api::RangeCall watch_{.from = "u", .revision = 1, .is_continuation = true};
   AnswerCheck::Watched watched_;
   NodeId watched_at_ = 0;
 };

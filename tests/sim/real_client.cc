@@ -113,7 +113,7 @@ void RealClient::Tell(const client::Operation& operation, const client::Operatio
   });
   if (!operation.write) {
     answers_->AddRead(operation.key, answer, called, world_->now());
-  } else if (client::ReadOnlyCallOf(operation) &&
+  } else if (client::AsReadOnlyCall(operation) &&
              (is_from_read || sent_.empty() || sent_.back().value != operation.value)) {
     answers_->AddReadOnly(operation.value, answer, called, world_->now());
   } else {

@@ -7,14 +7,14 @@
 #include <optional>
 #include <vector>
 
-#include "client/roll.h"
+#include "client/membership_view.h"
 #include "sim/scenario.h"
 
 namespace cairn::sim {
 namespace {
 
 /// What `cairn member list` concludes if these nodes answer it.
-client::Roll RollFrom(const World& world, const std::vector<NodeId>& answering) {
+client::MembershipView RollFrom(const World& world, const std::vector<NodeId>& answering) {
   std::vector<client::NodeReport> reports;
   for (const NodeId node : answering) {
     if (world.Up(node)) {
@@ -26,15 +26,15 @@ client::Roll RollFrom(const World& world, const std::vector<NodeId>& answering) 
       reports.back().report = std::move(report);
     }
   }
-  return client::TakeRoll(reports);
+  return client::BuildMembershipView(reports);
 }
 
 /// Whether any node, or a client that reaches all nodes or only one, counts the vote of the wiped node.
 bool IsReportedAsVoter(const World& world, NodeId wiped) {
   const Incarnation incarnation = world.disk(wiped).incarnation();
-  const auto counts = [&](const client::Roll& roll) {
+  const auto counts = [&](const client::MembershipView& roll) {
     const client::MemberState* const state = roll.Find(wiped);
-    return state != nullptr && state->counts && state->member.incarnation == incarnation;
+    return state != nullptr && state->is_active_voter && state->member.incarnation == incarnation;
   };
   return counts(RollFrom(world, world.ids())) || std::ranges::any_of(world.ids(), [&](NodeId node) {
            return world.Up(node) && (world.replica(node).ConfirmedVoters()[wiped] == incarnation ||

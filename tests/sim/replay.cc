@@ -63,7 +63,8 @@ std::optional<std::string> Replay::Take(const Block& block) {
     return "revisions, cluster version or agreed checkpoint after slot " +
            std::to_string(block.slot()) + " are not those of the model of the store";
   }
-  if (NamesMembers(block) && (roll_.Take(block) != nullptr || !roll_.Matches(machine_.members()))) {
+  if (ChangesMembers(block) &&
+      (roll_.Take(block) != nullptr || !roll_.Matches(machine_.members()))) {
     return "the members after slot " + std::to_string(block.slot()) +
            " are not those of the simulator's roll";
   }
@@ -80,8 +81,8 @@ std::span<const api::Entry> Replay::ChangesBy(Place place) const {
 
 const char* Replay::TakeOwn(const Request& request, const Block& block) {
   const Slot slot = block.slot();
-  if ((IsOfRetention(request.op) && version_ < kThirdVersion) ||
-      ((request.op == Op::kMembers || RegroupsSigners(request)) && version_ < kFourthVersion)) {
+  if ((IsRetentionOp(request.op) && version_ < kThirdVersion) ||
+      ((request.op == Op::kMembers || IsRegroupRequest(request)) && version_ < kFourthVersion)) {
     return "has a record that its cluster version does not allow";
   }
   if (const char* wrong = retention_.Take(request, block, model_.revision(), model_.compacted())) {
@@ -94,9 +95,9 @@ const char* Replay::TakeOwn(const Request& request, const Block& block) {
   if (request.op == Op::kRevoke && model_.Apply(request, slot).code == Code::kOk) {
     expiries_.emplace_back(slot, *api::DecodeRevoke(request.value));
   }
-  version_ = std::max(version_, VersionOf(request).value_or(version_));
+  version_ = std::max(version_, ParseVersionRequest(request).value_or(version_));
   Slot doubted = 0;
-  if (const std::optional<Revision> to = SkipOf(request, &doubted)) {
+  if (const std::optional<Revision> to = ParseSkipRequest(request, &doubted)) {
     const Revision from = model_.revision();
     model_.Skip(*to);
     // A quorum has applied an agreed checkpoint, so no block up to it is in doubt.
@@ -160,14 +161,16 @@ bool Replay::Had(Revision revision) const {
 }
 
 bool Replay::Doubts(Revision revision) const {
-  return std::ranges::any_of(
-      skips_, [&](const kv::Skip& skip) { return skip.sure < revision && revision <= skip.from; });
+  return std::ranges::any_of(skips_, [&](const kv::Skip& skip) {
+    return skip.common_until < revision && revision <= skip.from;
+  });
 }
 
 bool Replay::CutsOff(Revision revision, Revision seen, Revision to) const {
   return std::ranges::any_of(skips_,
                              [&](const kv::Skip& skip) {
-                               return skip.to <= to && revision < skip.to && seen > skip.sure;
+                               return skip.to <= to && revision < skip.to &&
+                                      seen > skip.common_until;
                              }) &&
          Had(to);
 }

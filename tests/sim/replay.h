@@ -57,7 +57,7 @@ class Replay {
   /// What the request at this place has changed.
   [[nodiscard]] std::span<const api::Entry> ChangesBy(Place place) const;
   /// The leases that have expired, and where.
-  [[nodiscard]] const std::vector<std::pair<Slot, api::LeaseEnd>>& expiries() const {
+  [[nodiscard]] const std::vector<std::pair<Slot, api::LeaseRevoke>>& expiries() const {
     return expiries_;
   }
   /// The revision after the slot; nothing if the chain is shorter.
@@ -91,7 +91,7 @@ class Replay {
   ClusterVersion version_ = kFirstVersion;
   std::vector<Revision> revisions_{1};  // by slot
   std::map<Name, Applied> applied_;
-  std::vector<std::pair<Slot, api::LeaseEnd>> expiries_;
+  std::vector<std::pair<Slot, api::LeaseRevoke>> expiries_;
   std::map<Place, std::pair<std::size_t, std::size_t>>
       changes_at_;  // offset and count in the model
   std::vector<kv::Skip> skips_;

@@ -18,7 +18,7 @@ constexpr Micros kOperatorsPause = 50'000;
 CheckpointPtr BaseBelow(const Disk& disk, Slot size) {
   for (Slot slot = disk.base_slot(); disk.base() && slot < size; ++slot) {
     for (const Request& request : disk.Read(slot)->requests) {
-      if (PruneOf(request).value_or(PruneRecord()).slot == disk.base_slot()) {
+      if (ParsePruneRequest(request).value_or(PruneRecord()).slot == disk.base_slot()) {
         return disk.base();
       }
     }
@@ -40,7 +40,7 @@ std::string BackupFile(const World& world, NodeId node, Slot first, const Checkp
   backup::FileWriter writer(sink, {"sim", disk.Read(1)->hash, first,
                                    first == 0 ? Hash{} : disk.Read(first - 1)->hash, last});
   const auto add_heads = [&](Slot least, Slot most) {
-    for (const replica::HeadToKeep& head : heads.kept()) {
+    for (const replica::HeadToKeep& head : heads.kept_heads()) {
       if (head.size >= least && head.size <= most) {
         (void)writer.AddHead(head.note);
       }
@@ -49,8 +49,8 @@ std::string BackupFile(const World& world, NodeId node, Slot first, const Checkp
   if (base) {
     const checkpoint::Index& index = *base->reader.index();
     (void)writer.AddIndex(index);
-    for (std::size_t part = 0; part < index.parts(); ++part) {
-      (void)writer.AddPart(base->bytes.substr(index.OffsetOf(part), index.LengthOf(part)));
+    for (std::size_t part = 0; part < index.part_count(); ++part) {
+      (void)writer.AddPart(base->bytes.substr(index.PartOffset(part), index.PartLength(part)));
     }
     first = index.slot() + 1;
   }
@@ -123,8 +123,8 @@ void Restores::CheckDamaged(const Series& series, Random& dice) {
     std::vector<std::size_t> ends;
     for (std::size_t at = backup::kMagic.size() + 1; at < file.size();) {
       ends.push_back(at);
-      at += backup::kFrameFrontBytes + Reader(std::string_view(file).substr(at + 1)).U32() +
-            backup::kFrameBackBytes;
+      at += backup::kFrameHeaderBytes + Reader(std::string_view(file).substr(at + 1)).U32() +
+            backup::kFrameTrailerBytes;
     }
     file.resize(ends[ends.size() - 1 - dice.Below(how == 2 ? 2 : ends.size())]);
   }
@@ -138,7 +138,7 @@ Result<Restores::Kept> Restores::Read(const Series& series, Slot slot) {
   std::vector<backup::Source> sources;
   sources.reserve(series.files.size());
   for (const std::string& file : series.files) {
-    sources.push_back(backup::SourceOf("file " + std::to_string(sources.size() + 1), file));
+    sources.push_back(backup::MemorySource("file " + std::to_string(sources.size() + 1), file));
   }
   backup::SeriesReader reader(std::move(sources), series.trusted);
   Kept kept;
@@ -193,7 +193,8 @@ std::optional<Restores::Kept> Restores::FromABackup(Random& dice) {
   }
   for (const BlockPtr& block : std::span(series.chain).subspan(slot)) {
     // Only the closing block of a recovery says that the blocks below it are in doubt.
-    if (Slot doubted = 0; chain::SkipIn(*block) && SkipOf(block->requests.back(), &doubted) &&
+    if (Slot doubted = 0; chain::FindSkipTarget(*block) &&
+                          ParseSkipRequest(block->requests.back(), &doubted) &&
                           slot + doubted >= block->slot()) {
       slot = std::max(slot, block->slot());
     }
@@ -230,33 +231,33 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   }
   // All machines that are on become the voters, whatever the kept chain says of them.
   world_->RenewKeys();
-  chain::Closing wanted{.version = fold.version(),
-                        .members = fold.members(),
-                        .signers = fold.signers(),
-                        .doubted = kept.doubted};
-  wanted.highest = fold.revision();
+  chain::ClosingOptions wanted{.version = fold.version(),
+                               .members = fold.members(),
+                               .signers = fold.signers(),
+                               .unconfirmed_blocks = kept.doubted};
+  wanted.highest_revision = fold.revision();
   std::vector<Disk> disks;
   std::vector<NodeId> go_on;
   const double share = dice.Chance(0.3) ? 0 : 0.7;
   for (const NodeId id : world_->ids()) {
     const Disk& disk = disks.emplace_back(kept.chain.front(), dice.Next() | 1);
     wanted.nodes.push_back({.id = id, .address = world_->AddressOf(id)});
-    wanted.keys[id] = {disk.incarnation(), chain::PublicHalf(disk.seed())};
+    wanted.keys[id] = {disk.incarnation(), chain::DerivePublicKey(disk.seed())};
     if (dice.Chance(share) && !world_->disk(id).rotten()) {
       go_on.push_back(id);
     }
   }
   if (!HaveSameNodes(wanted.keys, fold.incarnations())) {
     world_->Note(Situation::kRestoredWithOtherMembers);
-  } else if (fold.members().changed == 0 && dice.Chance(0.5)) {
-    wanted.nodes = fold.members().all;  // As in `cairn recover` without a cluster file.
+  } else if (fold.members().changed_slot == 0 && dice.Chance(0.5)) {
+    wanted.nodes = fold.members().entries;  // As in `cairn recover` without a cluster file.
   }
   if (kept.base && fold.retention().agreed.slot < kept.base->base.slot) {
     wanted.prune =
-        PruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
+        MakePruneRequest({kept.base->base.slot, kept.base->base.digest, kept.base->revision});
   }
   const Result<BlockPtr> closing =
-      chain::SealClosing(*kept.chain.back(), wanted, world_->TrueTime());
+      chain::SealClosingBlock(*kept.chain.back(), wanted, world_->TrueTime());
   if (!closing.ok()) {
     return world_->Fail("D1: no closing block: " + closing.status().message());
   }

@@ -33,7 +33,7 @@ class Restores {
   /// A full backup and the incremental ones behind it.
   struct Series {
     std::vector<std::string> files = {};
-    chain::Trusted trusted = {};
+    chain::TrustAnchors trusted = {};
     std::vector<BlockPtr> chain = {};  // as the cluster had it, from genesis on
     CheckpointPtr base = nullptr;      // of the full backup
   };

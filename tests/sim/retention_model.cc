@@ -8,30 +8,30 @@ namespace cairn::sim {
 
 const char* RetentionModel::Take(const Request& request, const Block& block, Revision revision,
                                  Revision compacted) {
-  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+  if (const std::optional<RetentionPolicy> policy = ParseRetainRequest(request)) {
     if (policy->drop_hashes != policy_.drop_hashes) {
       pending_ = {};
     }
     policy_ = *policy;
-  } else if (const std::optional<CheckpointRecord> record = CheckpointOf(request)) {
+  } else if (const std::optional<CheckpointRecord> record = ParseCheckpointRequest(request)) {
     if (block.requests.size() > 1) {
       return "has a kCheckpoint that is not alone";
     }
-    if (!record->ordered && policy_.kind == RetentionPolicy::Kind::kAll) {
+    if (!record->forced && policy_.kind == RetentionPolicy::Kind::kAll) {
       return "has a kCheckpoint under `retain all`";
     }
-    pending_ = {block.slot(), block.header.time, revision, record->ordered};
-  } else if (const std::optional<PruneRecord> prune = PruneOf(request)) {
+    pending_ = {block.slot(), block.header.time, revision, record->forced};
+  } else if (const std::optional<PruneRecord> prune = ParsePruneRequest(request)) {
     if (prune->slot != pending_.slot || prune->revision != pending_.revision) {
       return "has a kPrune that does not name the pending checkpoint and its revision";
     }
     // A closing block repeats the kPrune of its base, which the restore has cut off.
-    if (!Allows(block.header.time, compacted) && !chain::SkipIn(block)) {
+    if (!Allows(block.header.time, compacted) && !chain::FindSkipTarget(block)) {
       return "prunes blocks that the policy keeps";
     }
     agreed_ = *prune;
     pending_ = {};
-  } else if (IsOfRetention(request.op)) {
+  } else if (IsRetentionOp(request.op)) {
     return "has a malformed record";
   }
   return nullptr;

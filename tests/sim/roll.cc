@@ -41,10 +41,10 @@ const char* Roll::Take(const Block& block) {
         return "readmits a node that is no voter";
       }
       SetVoters(now, block.slot());
-    } else if (NamesSigners(request)) {
+    } else if (IsIdentifyRequest(request)) {
       TakeSigners(request, block.slot());
     } else if (request.op == Op::kMembers) {
-      const std::optional<MembersRecord> record = MembersOf(request);
+      const std::optional<MembersRecord> record = ParseMembersRequest(request);
       if (const char* wrong = record ? TakeTable(*record, block.slot(), recovers)
                                      : "has a table of members that can't be read") {
         return wrong;
@@ -55,7 +55,7 @@ const char* Roll::Take(const Block& block) {
 }
 
 const char* Roll::TakeTable(const MembersRecord& record, Slot slot, bool recovers) {
-  const Incarnations now = VotersIn(record.all);
+  const Incarnations now = VotersIn(record.entries);
   std::vector<std::pair<NodeId, Incarnation>> differ;
   std::ranges::set_symmetric_difference(voters(), now, std::back_inserter(differ));
   if (now.empty()) {
@@ -73,16 +73,16 @@ const char* Roll::TakeTable(const MembersRecord& record, Slot slot, bool recover
     if (const NodeId node = differ.front().first; !now.contains(node)) {
       removals_[slot] = {node, signers_.test(node)};
     }
-  } else if (record.all == table_) {
+  } else if (record.entries == table_) {
     open_ = 0;
   }
   for (const Member& member : table_) {
-    const auto later = std::ranges::find(record.all, member.id, &Member::id);
-    if (later == record.all.end() || later->address.key != member.address.key) {
+    const auto later = std::ranges::find(record.entries, member.id, &Member::id);
+    if (later == record.entries.end() || later->address.key != member.address.key) {
       keys_gone_.push_back(member.address.key);
     }
   }
-  table_ = record.all;
+  table_ = record.entries;
   table_at_ = slot;
   SetVoters(now, slot);
   return nullptr;
@@ -139,13 +139,13 @@ const Member* Roll::Find(NodeId node) const {
 bool Roll::Matches(const Members& members) const {
   const auto is_retired = [&](const LinkKey& key) {
     const auto has_it = [&key](const Member& member) { return member.address.key == key; };
-    return key == LinkKey{} || std::ranges::any_of(table_, has_it) || members.IsRetired(key);
+    return key == LinkKey{} || std::ranges::any_of(table_, has_it) || members.IsRetiredKey(key);
   };
   // A removed voter keeps its key until the change is done. Old keys are forgotten.
   const std::span gone =
       std::span(keys_gone_).last(std::min(keys_gone_.size(), kMaxFormerMembers / 2));
-  return members.incarnations() == voters() && members.open == (open_ != 0) &&
-         members.changed == table_at_ && (table_at_ == 0 || members.all == table_) &&
+  return members.incarnations() == voters() && members.change_pending == (open_ != 0) &&
+         members.changed_slot == table_at_ && (table_at_ == 0 || members.entries == table_) &&
          (open_ != 0 || std::ranges::all_of(gone, is_retired));
 }
 

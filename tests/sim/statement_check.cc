@@ -10,14 +10,14 @@
 namespace cairn::sim {
 namespace {
 
-bool IsChange(const chain::StatedChange& stated, std::span<const api::Entry> due) {
+bool IsChange(const chain::StatementChange& stated, std::span<const api::Entry> due) {
   const auto [first, last] = std::ranges::minmax_element(due, {}, &api::Entry::key);
-  if (stated.kind == chain::StatedChange::Kind::kPut) {
+  if (stated.kind == chain::StatementChange::Kind::kPut) {
     return !first->deleted() && stated.key == first->key &&
            stated.digest == chain::Sha256(first->value);
   }
   return std::ranges::all_of(due, &api::Entry::deleted) && stated.key == first->key &&
-         (stated.kind == chain::StatedChange::Kind::kDelete || stated.last == last->key);
+         (stated.kind == chain::StatementChange::Kind::kDelete || stated.last == last->key);
 }
 
 bool IsOutcome(const StatementSeen& seen, const Replay& replay) {
@@ -27,7 +27,7 @@ bool IsOutcome(const StatementSeen& seen, const Replay& replay) {
       stated.revision != (due.empty() ? 0 : due.front().revision)) {
     return false;
   }
-  for (const chain::StatedChange& change : stated.changes) {
+  for (const chain::StatementChange& change : stated.changes) {
     const std::size_t count = std::max<std::size_t>(change.count, 1);
     if (count > due.size() || !IsChange(change, due.first(count))) {
       return false;
@@ -40,7 +40,7 @@ bool IsOutcome(const StatementSeen& seen, const Replay& replay) {
 bool AreEntries(const StatementSeen& seen, const Replay& replay) {
   const chain::Statement& stated = seen.statement;
   const chain::Question& question = stated.question;
-  const std::string& end = stated.next.empty() ? question.to : stated.next;
+  const std::string& end = stated.next_key.empty() ? question.to : stated.next_key;
   std::map<std::string_view, const api::Entry*> last;
   for (const api::Entry& change : replay.model().changes()) {
     if (change.revision <= question.revision && change.key >= question.from &&
@@ -48,7 +48,7 @@ bool AreEntries(const StatementSeen& seen, const Replay& replay) {
       last[change.key] = &change;
     }
   }
-  std::vector<chain::StatedEntry> due;
+  std::vector<chain::StatementEntry> due;
   for (const auto& [key, entry] : last) {
     if (!entry->deleted()) {
       due.push_back({entry->key, chain::Sha256(entry->value), entry->created, entry->revision,
@@ -65,7 +65,7 @@ bool AreChanges(const StatementSeen& seen, const Era& era, const Replay& replay)
   const chain::SpanPosition end = stated.next_position.revision != 0
                                       ? stated.next_position
                                       : chain::SpanPosition{question.revision + 1};
-  std::vector<chain::StatedEvent> due;
+  std::vector<chain::StatementEvent> due;
   Revision skipped_after = 0;
   for (const kv::Skip& skip : replay.skips()) {
     if (std::max(skip.from + 1, question.begin.revision) <= std::min(skip.to, question.revision)) {

@@ -44,7 +44,7 @@ api::Answer AskToLead(World& world, NodeId at, NodeId successor) {
   const auto answer = std::make_shared<std::optional<api::Answer>>();
   world.Manage(at, {.node = successor}, [answer](const api::Answer& given) { *answer = given; });
   world.RunUntil([&] { return answer->has_value(); }, 5 * kSecond);
-  return answer->value_or(api::AnswerOf(Status::Other("no answer")));
+  return answer->value_or(api::AnswerFromStatus(Status::Other("no answer")));
 }
 
 TEST(StuckLinksTest, ALeaderWhoseBlocksDoNotArriveGivesWayUntilItsLinkIsRepaired) {

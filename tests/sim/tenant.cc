@@ -115,7 +115,7 @@ std::optional<Micros> Tenant::TimeToLive(Micros limit) {
       world.AskLease(node, {state_->lease.id, false}, [left](const api::Answer& answer) {
         if (answer.code == Code::kOk && !*left) {
           const std::vector<api::LeaseState> found = api::DecodeLeases(answer.value);
-          *left = found.empty() ? 0 : found.front().left;
+          *left = found.empty() ? 0 : found.front().remaining;
         }
       });
     }

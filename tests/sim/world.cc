@@ -129,28 +129,28 @@ void World::Start(NodeId id) {
   options.catch_up_blocks = options_.catch_up_blocks;
   options.max_block_requests = options_.block_requests;
   options.was_member = node.disk.member() || node.joins;
-  options.key = chain::PublicHalf(node.disk.seed());
+  options.signer_key = chain::DerivePublicKey(node.disk.seed());
   options.timing.settled = 300'000;  // or idle clusters would hardly ever occur
   options.timing.stuck = options_.stuck_after;
   options.max_slots_in_flight = options_.slots_in_flight;
   options.max_unapplied_bytes = options_.max_unapplied_bytes;
-  options.speaks = SupportedBy(node.release);
+  options.supported_version = SupportedBy(node.release);
   options.floor = node.release == Release::kPresent ? kFloorVersion : options_.old_version;
   options.checkpoint_bytes = options_.checkpoint_bytes;
-  options.base_patience = options_.base_patience;
+  options.base_move_timeout = options_.base_patience;
   options.comparison_interval = options_.comparison_interval;
   if (options_.keys_a_turn > 0) {
     // A plan with long deletes raises the bound; one key in each turn would outlast its time limits.
     const std::size_t least = std::max<std::size_t>(1, options_.keys_a_turn / 64 * 16);
-    options.keys_a_turn = random_.Between(least, options_.keys_a_turn);
+    options.max_keys_per_turn = random_.Between(least, options_.keys_a_turn);
   }
   node.replica = std::make_unique<replica::Replica>(
-      options, node.disk.Recover(node.machine->signers().last, node.machine->applied()),
+      options, node.disk.Recover(node.machine->signers().last_slot, node.machine->applied()),
       node.machine.get(), now_);
   node.replica->SetLacksClusterKey(node.lacks_cluster_key);
   node.process = std::make_shared<Process>(this, id);
   node.replica->transfer().SetLiveBytes(options_.live_bytes);
-  node.room = replica::Room::kFree;
+  node.room = replica::DiskSpace::kAvailable;
   TellRoom(id);
   ScheduleTick(id);
 }
@@ -194,7 +194,8 @@ void World::Turn(NodeId id, const replica::Inbound* first) {
   node.is_in_turn = true;
   node.room_before_turn = node.room;
   const auto blocks_taken = [&replica = *node.replica] {
-    return std::pair(replica.acceptor().unwritten_bytes(), replica.transfer().learner().restored());
+    return std::pair(replica.acceptor().unwritten_bytes(),
+                     replica.transfer().block_fetcher().restored_blocks());
   };
   const auto taken = blocks_taken();
   node.replica->Advance(Clock(node), kWallStart + now_ + node.clock_offset);
@@ -252,7 +253,7 @@ void World::FinishTurn(NodeId id, bool is_done) {
   }
   process.calls().EndTurn();
   if (events_ % 256 == 0) {  // The index of versions mostly lags.
-    process.calls().WorkAhead();
+    process.calls().RunBackgroundWork();
   }
   WorkOnStatements(id);
   const std::uint64_t run = node.life;
@@ -377,7 +378,7 @@ bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
   }
   call.address = process->door().Open(std::move(on_reply));
   auto take = [process, waiting = std::move(call)](replica::Replica&) mutable {
-    process->calls().Take(std::move(waiting));
+    process->calls().HandleCall(std::move(waiting));
   };
   Happen(id, std::move(take), Share::kClients, bytes);
   return true;

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/common/by_node.h"
+#include "base/common/node_map.h"
 #include "core/engine/clients.h"
 #include "core/kv/table.h"
 #include "core/replica/lane.h"
@@ -366,7 +366,7 @@ class World {
   bool Sync(NodeId id, const replica::LedgerWrite& write);
   /// Like node/heartbeat_during_sync.h.
   void RepeatBeats(NodeId id, Micros sync, bool stops_clock);
-  /// Like Node::TellOfStrangers.
+  /// Like Node::ReportRejectedSenders.
   void TellReplaced(NodeId id);
   void SayAll(NodeId id, const std::vector<replica::Outbound>& messages);
   std::optional<paxos::Blocks> ReadBlocks(NodeId id, const replica::ServeBlocks& serve);
@@ -419,7 +419,7 @@ class World {
   /// Tells the replica how much room its disk has now.
   void TellRoom(NodeId id);
   /// `before`: the room that the replica knew of when the turn began.
-  void TakeFromReserve(NodeId id, replica::Room before, const replica::LedgerWrite& write);
+  void TakeFromReserve(NodeId id, replica::DiskSpace before, const replica::LedgerWrite& write);
   std::optional<Micros> ArrivalOf(NodeId from, const replica::Outbound& message);
   /// Returns whether a choked link loses the message.
   bool IsChoked(NodeId from, const replica::Outbound& message);
@@ -508,7 +508,7 @@ class World {
   std::vector<NodeId> founders_;
   std::vector<NodeId> all_ids_;
   std::vector<NodeId> ids_;
-  ByNode<Node, std::size_t{2} * kCopies> nodes_;
+  NodeMap<Node, std::size_t{2} * kCopies> nodes_;
   std::set<std::pair<NodeId, NodeId>> cuts_;
   std::map<std::pair<NodeId, NodeId>, ChokedLink> choked_;
   Filter is_lost_;

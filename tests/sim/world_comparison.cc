@@ -11,7 +11,7 @@
 
 namespace cairn::sim {
 
-void World::Compare(NodeId id) { nodes_.at(id).replica->comparison().Request(); }
+void World::Compare(NodeId id) { nodes_.at(id).replica->comparison().RequestRound(); }
 
 bool World::AddStrayKey(NodeId id) {
   if (machine(id).paused() || !SpoilState(id)) {

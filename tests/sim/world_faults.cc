@@ -174,7 +174,7 @@ bool World::RotBlock(NodeId id, std::uint64_t dice) {
     if (!disk.rotten_part()) {
       Scrub(id);
     }
-    disk.RotPart(dice % disk.base()->reader.index()->parts());
+    disk.RotPart(dice % disk.base()->reader.index()->part_count());
     Trace("a part rots at " + std::to_string(id));
     return true;
   }
@@ -225,9 +225,9 @@ void World::TellRoom(NodeId id) {
   }
   Happen(id, [this, id](replica::Replica& replica) {
     Node& node = nodes_.at(id);
-    node.room = now_ >= node.full_until ? replica::Room::kFree
-                : node.reserve > 0      ? replica::Room::kReserve
-                                        : replica::Room::kNone;
+    node.room = now_ >= node.full_until ? replica::DiskSpace::kAvailable
+                : node.reserve > 0      ? replica::DiskSpace::kReserveOnly
+                                        : replica::DiskSpace::kExhausted;
     replica.SetRoom(node.room);
   });
 }
@@ -243,12 +243,14 @@ void World::FillDisk(NodeId id, Micros duration, std::size_t reserve) {
   }
 }
 
-void World::TakeFromReserve(NodeId id, replica::Room before, const replica::LedgerWrite& write) {
+void World::TakeFromReserve(NodeId id, replica::DiskSpace before,
+                            const replica::LedgerWrite& write) {
   Node& node = nodes_.at(id);
-  if (node.room == replica::Room::kFree || (write.blocks.empty() && write.repaired.empty())) {
+  if (node.room == replica::DiskSpace::kAvailable ||
+      (write.blocks.empty() && write.repaired.empty())) {
     return;
   }
-  if (before == replica::Room::kNone && node.room == replica::Room::kNone) {
+  if (before == replica::DiskSpace::kExhausted && node.room == replica::DiskSpace::kExhausted) {
     Fail("node " + std::to_string(id) + " writes blocks, and its disk has no room left");
   }
   situations_.Note(Situation::kReserveUsed);

@@ -7,7 +7,7 @@
 namespace cairn::sim {
 namespace {
 
-// As in node/departure.cc.
+// As in node/graceful_shutdown.cc.
 constexpr Micros kDepartureTime = 900'000;
 constexpr Micros kDepartureLook = 5'000;
 

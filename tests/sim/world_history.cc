@@ -12,7 +12,7 @@ constexpr double kWantedInATick = 0.0004;
 
 void World::WantHeads(replica::Replica* replica) {
   if (random_.Chance(kWantedInATick)) {
-    replica->heads().Want();
+    replica->heads().RequestHead();
   }
 }
 
@@ -22,17 +22,17 @@ void World::WantHead(NodeId id, bool recover) {
   }
   Happen(id, [recover](replica::Replica& replica) {
     if (recover) {
-      replica.heads().WantRecovery();
+      replica.heads().RequestRecovery();
     }
-    replica.heads().Want();
+    replica.heads().RequestHead();
   });
 }
 
 void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
   Node& node = nodes_.at(id);
   if (replica::Heads& heads = node.replica->heads();
-      heads.missing() != 0 && !node.disk.IsRotten(heads.missing())) {
-    heads.KnowSigners(node.disk.ReadSigners(node.machine->signers().last));
+      heads.missing_slot() != 0 && !node.disk.IsRotten(heads.missing_slot())) {
+    heads.SetSigners(node.disk.ReadSigners(node.machine->signers().last_slot));
   }
   for (const replica::HeadToKeep& head : effects.keep) {
     node.disk.KeepHead(head.note);
@@ -56,7 +56,8 @@ void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
     const replica::Cosigned cosigned{wanted.size, *root,
                                      chain::Cosign(head, node.disk.seed(), now_ / kSecond)};
     if (wanted.to == IdOf(id)) {
-      node.replica->heads().TakeSignature(cosigned, chain::LogLineOf(head, node.disk.seed()));
+      node.replica->heads().OnOwnSignature(cosigned,
+                                           chain::MakeLogSignatureLine(head, node.disk.seed()));
     } else {
       SayAll(id, {{wanted.to, cosigned}});
     }

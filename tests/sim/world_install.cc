@@ -1,4 +1,4 @@
-// The driver of the files that the replicas of a world fetch (core/replica/transfer/install.h), and the rules of P4.
+// The driver of the files that the replicas of a world fetch (core/replica/transfer/installer.h), and the rules of P4.
 
 #include <string>
 #include <utility>
@@ -17,7 +17,7 @@ void World::Scrub(NodeId id) {
     if (Up(id)) {
       Happen(id, [this, id](replica::Replica& replica) {
         if (const std::optional<std::size_t> part = disk(id).rotten_part()) {
-          replica.transfer().NoteDamagedBase(disk(id).base()->reader.index(), {&*part, 1});
+          replica.transfer().OnDamagedBase(disk(id).base()->reader.index(), {&*part, 1});
         }
       });
     }
@@ -56,8 +56,8 @@ void World::Store(NodeId id, const replica::FileStep& step) {
     return FinishFile(id, file);
   }
   const checkpoint::Index& index = *file->reader.index();
-  if (step.bytes !=
-      std::string_view(file->bytes).substr(index.OffsetOf(step.part), index.LengthOf(step.part))) {
+  if (step.bytes != std::string_view(file->bytes)
+                        .substr(index.PartOffset(step.part), index.PartLength(step.part))) {
     Fail("P4: " + NodeInWords(id) + " stores a part that is not that of the file");
   } else if (step.kind == StepKind::kPart && !node.fetching->insert(step.part).second) {
     Fail("P4: " + NodeInWords(id) + " stores a part twice");
@@ -70,7 +70,7 @@ void World::Store(NodeId id, const replica::FileStep& step) {
 
 void World::FinishFile(NodeId id, const CheckpointPtr& file) {
   const std::shared_ptr<Fetching> fetching = nodes_.at(id).fetching;
-  if (fetching->size() != file->reader.index()->parts()) {
+  if (fetching->size() != file->reader.index()->part_count()) {
     return Fail("P4: " + NodeInWords(id) + " finishes a file that lacks parts");
   }
   if (IsStarting(id)) {

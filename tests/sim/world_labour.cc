@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "core/engine/shares.h"
+#include "core/engine/time_budgets.h"
 #include "sim/world.h"
 
 namespace cairn::sim {
@@ -18,8 +18,8 @@ struct ShareOfATurn {
   Micros until;
 };
 constexpr std::array<ShareOfATurn, 3> kSharesOfATurn = {
-    {{Share::kPeers, engine::kPeersTime},
-     {Share::kClients, engine::kPeersTime + engine::kClientsTime},
+    {{Share::kPeers, engine::kPeerTimeBudget},
+     {Share::kClients, engine::kPeerTimeBudget + engine::kClientTimeBudget},
      {Share::kOwn, std::numeric_limits<Micros>::max()}}};
 constexpr Micros kLongTurn = 5'000;
 

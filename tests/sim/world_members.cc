@@ -213,7 +213,7 @@ void World::CheckVotes() {
 }
 
 void World::CheckChange(NodeId id, const Block& block, const MembersRecord& record) {
-  const Incarnations after = VotersIn(record.all);
+  const Incarnations after = VotersIn(record.entries);
   changes_.proposed.emplace(block.slot(), NodesIn(after));
   if (record.previous == 0) {
     return situations_.Note(block.slot() == 1 ? Situation::kFormedWithATable
@@ -247,7 +247,7 @@ bool World::Admits(NodeId from, NodeId to) {
     return true;
   }
   const LinkKey key = AddressOf(from).key;
-  if (!members.IsRetired(key)) {
+  if (!members.IsRetiredKey(key)) {
     return true;
   }
   situations_.Note(Situation::kRetiredKeyRefused);
@@ -256,7 +256,7 @@ bool World::Admits(NodeId from, NodeId to) {
     const auto former =
         std::find_if(members.former.rbegin(), members.former.rend(),
                      [&key](const FormerMember& each) { return each.member.address.key == key; });
-    TellRemoved(from, sender.disk.incarnation(), former->until);
+    TellRemoved(from, sender.disk.incarnation(), former->end_slot);
   }
   return false;
 }

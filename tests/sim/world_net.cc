@@ -17,11 +17,11 @@ constexpr Micros kLongestStep = 100'000;
 /// TCP retransmits after at least this long, and doubles the time with each retry.
 constexpr Micros kLeastRetry = 200'000;
 constexpr Micros kRepeatEvery = 40'000;
-/// A node notices an incomplete frame after this time (net/peers/visitors.cc), with a tick on either side.
+/// A node notices an incomplete frame after this time (net/peers/connection_tracker.cc), with a tick on either side.
 constexpr Micros kSlowFrame = 40'000;
 
 /// Whether the network must not duplicate the message (core/replica/peer_message.h).
-bool OnlyOnce(const replica::Message& message) { return !replica::IsSaidAgain(message); }
+bool OnlyOnce(const replica::Message& message) { return !replica::IsRetransmitted(message); }
 
 }  // namespace
 
@@ -68,16 +68,17 @@ void World::RepeatBeats(NodeId id, Micros sync, bool stops_clock) {
 }
 
 void World::TellReplaced(NodeId id) {
-  for (const replica::Stranger& stranger : nodes_.at(id).replica->fencing().TakeStrangers()) {
-    if (stranger.kind == replica::Stranger::Kind::kRemoved) {
-      TellRemoved(PlaceOf(id, stranger.node), stranger.incarnation, stranger.removed);
+  for (const replica::RejectedSender& stranger :
+       nodes_.at(id).replica->fencing().TakeRejections()) {
+    if (stranger.kind == replica::RejectedSender::Kind::kRemoved) {
+      TellRemoved(PlaceOf(id, stranger.node), stranger.incarnation, stranger.removed_at);
     }
-    if (stranger.kind != replica::Stranger::Kind::kReplaced) {
+    if (stranger.kind != replica::RejectedSender::Kind::kReplaced) {
       continue;
     }
     At(now_, [this, stranger, to = PlaceOf(id, stranger.node)] {
       if (Up(to) && disk(to).incarnation() == stranger.incarnation) {
-        Happen(to, [](replica::Replica& replica) { replica.fencing().NoteReplaced(); });
+        Happen(to, [](replica::Replica& replica) { replica.fencing().OnReplacedNotice(); });
       }
     });
   }
@@ -99,11 +100,11 @@ std::optional<Micros> World::ArrivalOf(NodeId from, const replica::Outbound& mes
     retry *= 2;
   }
   Connection& connection = connections_[{from, message.to, replica::LaneOf(message.message)}];
-  if (replica::IsSaidAgain(message.message) &&
+  if (replica::IsRetransmitted(message.message) &&
       connection.Queued(sent, hardship_) >= kMaxPeerQueueBytes) {
     return std::nullopt;
   }
-  return connection.Send(sent, replica::SizeOf(message.message), way, hardship_);
+  return connection.Send(sent, replica::ApproximateSize(message.message), way, hardship_);
 }
 
 void World::ChokePort(NodeId node, std::size_t block_bytes) {
@@ -121,7 +122,7 @@ bool World::IsChoked(NodeId from, const replica::Outbound& message) {
   const replica::Lane lane = replica::LaneOf(message.message);
   const std::size_t limit = lane == replica::Lane::kLarge ? link->second.block_bytes : kMtu;
   Micros& until = link->second.blocked_until[lane];
-  if (now_ >= until && replica::SizeOf(message.message) > limit) {
+  if (now_ >= until && replica::ApproximateSize(message.message) > limit) {
     until = now_ + options_.stuck_after / 2;  // 5 s by default, as in net/peers/socket_set.cc
   }
   return now_ < until;
@@ -131,7 +132,7 @@ void World::Deliver(NodeId from, const replica::Outbound& message) {
   const std::size_t kind = message.message.index();
   trace_ = (trace_ ^ (now_ << 16 | from << 12 | message.to << 8 | kind)) * 0x100000001b3U;
   if (!options_.labour.none()) {
-    nodes_.at(from).worked += options_.labour.Say(replica::SizeOf(message.message));
+    nodes_.at(from).worked += options_.labour.Say(replica::ApproximateSize(message.message));
   }
   if (const auto* beat = std::get_if<paxos::Heartbeat>(&message.message);
       beat != nullptr && !beat->behind_blocks) {
@@ -164,16 +165,16 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
       sender.disk.incarnation(),
       message.message,
       sender.startup ? sender.startup->transfer.stamp()
-                     : sender.replica->fencing().StampOf(sender.disk.commits()),
-      sender.startup ? replica::Seen() : sender.replica->fencing().SeenOf(message.to),
+                     : sender.replica->fencing().MakeStamp(sender.disk.commits()),
+      sender.startup ? replica::SeenStamp() : sender.replica->fencing().SeenStampOf(message.to),
       sender.disk.era()};
   if (lie_ && (Up(place) || IsStarting(place))) {
     Random dice(*std::exchange(lie_, std::nullopt));
     const Node& told = nodes_.at(place);
     situations_.Note(Situation::kFalseWord);
     const replica::Stamp stamp =
-        told.startup ? told.startup->transfer.stamp() : told.replica->fencing().StampOf(0);
-    if (!Exaggerate(&inbound, told.disk.incarnation(), stamp.life, dice)) {
+        told.startup ? told.startup->transfer.stamp() : told.replica->fencing().MakeStamp(0);
+    if (!Exaggerate(&inbound, told.disk.incarnation(), stamp.run_id, dice)) {
       return;
     }
     // A digest is a vote. The word of the only voter is that of a quorum, so nobody can tell it from the truth.
@@ -191,7 +192,7 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
       Micros& confirmed_at = nodes_.at(from).blocks_confirmed_at.at(message.to);
       confirmed_at = std::max(confirmed_at, *arrival + options_.delay_min);
     }
-    ReportProgress(from, place, *arrival, replica::SizeOf(message.message));
+    ReportProgress(from, place, *arrival, replica::ApproximateSize(message.message));
     At(*arrival, [this, from, place, life = life(place), sent = std::move(inbound)]() mutable {
       Arrive(from, place, life, sent);
     });
@@ -204,7 +205,7 @@ void World::ReportProgress(NodeId from, NodeId to, Micros arrival, std::size_t b
     At(arrival - duration + passed, [this, from, to] {
       if (Up(to) && !cuts_.contains({from, to})) {
         Happen(to, [this, from, to](replica::Replica& replica) {
-          replica.transfer().NoteArriving(IdOf(from), Clock(nodes_.at(to)));
+          replica.transfer().OnMessageProgress(IdOf(from), Clock(nodes_.at(to)));
         });
       }
     });
@@ -232,7 +233,7 @@ void World::Arrive(NodeId from, NodeId to, std::uint64_t life, replica::Inbound&
       node.inbox.empty()) {
     return Turn(to, &inbound);
   }
-  const std::size_t bytes = replica::SizeOf(inbound.message);
+  const std::size_t bytes = replica::ApproximateSize(inbound.message);
   Happen(
       to, [this, to, arrived = std::move(inbound)](replica::Replica&) { Step(to, arrived); },
       Share::kPeers, bytes);

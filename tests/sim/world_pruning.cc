@@ -21,7 +21,8 @@ template <typename Fits>
 std::optional<PruneRecord> LastPruneIn(std::span<const BlockPtr> blocks, const Fits& fits) {
   for (auto block = blocks.rbegin(); block != blocks.rend(); ++block) {
     for (const Request& request : (*block)->requests) {
-      if (const std::optional<PruneRecord> record = PruneOf(request); record && fits(*record)) {
+      if (const std::optional<PruneRecord> record = ParsePruneRequest(request);
+          record && fits(*record)) {
         return record;
       }
     }
@@ -48,8 +49,8 @@ bool World::Retain(NodeId id, const RetentionPolicy& policy, OnAnswer on_answer)
   const api::ManageCall call{.kind = api::ManageCall::Kind::kRetain, .policy = policy};
   return Manage(id, call, [this, policy, done = std::move(on_answer)](const api::Answer& answer) {
     const auto sets_it = [&policy](const BlockPtr& block) {
-      return std::ranges::any_of(block->requests,
-                                 [&](const Request& one) { return RetainOf(one) == policy; });
+      return std::ranges::any_of(
+          block->requests, [&](const Request& one) { return ParseRetainRequest(one) == policy; });
     };
     if (answer.code == Code::kOk && policy != RetentionPolicy() &&
         std::ranges::none_of(invariants_.chain(), sets_it)) {
@@ -118,7 +119,7 @@ void World::TakeCheckpoint(NodeId id, Slot slot) {
         id == pruning_.spoiled && last > slot) {
       pruning_.skipped_by_spoiled = last;
     }
-    const bool is_stored = !fails && nodes_.at(id).room != replica::Room::kNone;
+    const bool is_stored = !fails && nodes_.at(id).room != replica::DiskSpace::kExhausted;
     situations_.Note(is_stored ? Situation::kCheckpointTaken : Situation::kCheckpointFailed);
     if (is_stored) {
       StoreFile(id, file);
@@ -207,7 +208,7 @@ void World::MoveBase(NodeId id, const replica::Base& base) {
   }
   CheckBase(id, *file);
   situations_.Note(Situation::kBaseMoved);
-  if (node.room != replica::Room::kFree) {
+  if (node.room != replica::DiskSpace::kAvailable) {
     situations_.Note(Situation::kBaseMovedOnAFullDisk);
   }
   node.disk.MoveBase(file);
@@ -259,14 +260,14 @@ void World::Quarantine(NodeId id, Slot slot) {
 void World::CheckRecords(NodeId id, const Block& block) {
   for (const Request& request : block.requests) {
     if (request.op == Op::kCheckpoint && !pruning_.ordered &&
-        CheckpointOf(request) != CheckpointRecord()) {
+        ParseCheckpointRequest(request) != CheckpointRecord()) {
       Fail("P1: " + NodeInWords(id) + " orders a checkpoint, and nobody has asked");
     }
     // Only the node that has sealed the block sees it first.
     if (request.op == Op::kMembers && changes_.seen.insert(block.hash).second) {
-      CheckChange(id, block, MembersOf(request).value_or(MembersRecord()));
+      CheckChange(id, block, ParseMembersRequest(request).value_or(MembersRecord()));
     }
-    const std::optional<PruneRecord> prune = PruneOf(request);
+    const std::optional<PruneRecord> prune = ParsePruneRequest(request);
     if (!prune || !pruning_.checked.insert(block.hash).second) {
       continue;
     }
@@ -282,7 +283,7 @@ void World::CheckRecords(NodeId id, const Block& block) {
     const Members& table = replica(id).members();
     const auto votes = [&table](NodeId node) { return table.HasVoter(node); };
     const bool is_new_quorum =
-        table.changed > decided() &&
+        table.changed_slot > decided() &&
         2 * static_cast<std::size_t>(std::ranges::count_if(holders, votes)) > table.CountVoters();
     if (!is_new_quorum && !roll().IsQuorumSince(prune->slot, holders)) {
       Fail("P2: " + NodeInWords(id) + " seals a kPrune whose file no quorum has");

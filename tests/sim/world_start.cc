@@ -29,17 +29,18 @@ bool World::BeginTransfer(NodeId id) {
       .incarnation = disk.incarnation(),
       .stamp = {},
       .era = disk.era(),
-      .supports = SupportedBy(node.release),
+      .supported_version = SupportedBy(node.release),
       .peers = {},
       .head = disk.head(),
       .holes = disk.holes(),
       .base = disk.base() ? disk.base()->base : replica::Base(),
-      .needed = lacks_base ? std::nullopt : std::optional(std::min(applied, disk.head().decided)),
+      .replay_from =
+          lacks_base ? std::nullopt : std::optional(std::min(applied, disk.head().decided)),
       .read_hash = [this, id](Slot slot) {
         const BlockPtr& block = this->disk(id).Read(slot);
         return block && !this->disk(id).IsRotten(slot) ? std::optional(block->hash) : std::nullopt;
       }};
-  if (!lacks_base && !replica::StartupTransfer::LacksBlocks(options.holes, options.needed)) {
+  if (!lacks_base && !replica::StartupTransfer::LacksBlocks(options.holes, options.replay_from)) {
     return false;
   }
   Trace("transfer before the replay at " + std::to_string(id));
@@ -55,7 +56,7 @@ bool World::BeginTransfer(NodeId id) {
   }
   node.startup = std::make_unique<Startup>(Startup{{std::move(options), now_}, now_});
   if (!is_open) {
-    node.startup->transfer.NoteUnreadableBase(disk.base_file() == Disk::BaseFile::kIndexRotten);
+    node.startup->transfer.OnUnreadableBase(disk.base_file() == Disk::BaseFile::kIndexRotten);
   } else if (lacks_base) {
     ReportDamagedParts(id);
   }
@@ -68,7 +69,7 @@ void World::ReportDamagedParts(NodeId id) {
   if (const std::optional<std::size_t> part = disk(id).rotten_part()) {
     parts.push_back(*part);
   }
-  nodes_.at(id).startup->transfer.NoteDamagedBase(disk(id).base()->reader.index(), parts);
+  nodes_.at(id).startup->transfer.OnDamagedBase(disk(id).base()->reader.index(), parts);
 }
 
 void World::PollTransfer(NodeId id) {
@@ -84,7 +85,8 @@ void World::TransferTurn(NodeId id, const replica::Inbound* inbound) {
   Node& node = nodes_.at(id);
   replica::StartupTransfer& transfer = node.startup->transfer;
   if (inbound != nullptr) {
-    if (inbound->era == node.disk.era() && inbound->seen.accused == transfer.stamp().life &&
+    if (inbound->era == node.disk.era() &&
+        inbound->seen.suspect_run_id == transfer.stamp().run_id &&
         inbound->seen.commits > node.disk.commits() && node.old) {
       node.startup->accused_at = now_;
     }
@@ -101,13 +103,13 @@ void World::TransferTurn(NodeId id, const replica::Inbound* inbound) {
   if (outcome == Outcome::kGiveUp) {
     return GiveUpLedger(id);
   }
-  if (outcome == Outcome::kOtherChain && !IsCopy(id)) {
+  if (outcome == Outcome::kChainMismatch && !IsCopy(id)) {
     return Fail("P4: the base of a peer contradicts the decided blocks of " + NodeInWords(id));
   }
   situations_.Note(outcome == Outcome::kNewBase ? Situation::kBaseInstalledBeforeReplay
                                                 : Situation::kRepairedBeforeReplay);
   Kill(id);
-  if (outcome != Outcome::kOtherChain) {
+  if (outcome != Outcome::kChainMismatch) {
     Start(id);
   }
 }

@@ -69,7 +69,7 @@ void World::WantStatements(NodeId id) {
 
 bool World::WantStatement(NodeId id, const chain::Question& question, OnStatement on_result) {
   replica::Replica& replica = *nodes_.at(id).replica;
-  const replica::GatheredHead& newest = replica.heads().newest();
+  const replica::CollectedHead& newest = replica.heads().newest();
   if (newest.size == 0) {
     return false;
   }
@@ -77,7 +77,7 @@ bool World::WantStatement(NodeId id, const chain::Question& question, OnStatemen
   const auto begun = replica.statements().Begin(head, question);
   if (begun) {
     StatementsOf(id).open.push_back({*begun, head,
-                                     replica.heads().succession().ListAt(head.size).signers,
+                                     replica.heads().signer_history().ListAt(head.size).signers,
                                      std::move(on_result)});
   }
   return begun.has_value();
@@ -88,10 +88,13 @@ void World::ComputeStatements(NodeId id, const std::function<bool()>& time_is_up
   if (!node.replica->statements().is_busy()) {
     return;
   }
-  replica::StatementSources sources = node.process->calls().reads().ForStatements(time_is_up);
-  sources.root = [&](Slot size) { return invariants_.RootOf(size, node.disk.Read(size - 1)); };
+  replica::StatementSources sources =
+      node.process->calls().reads().MakeStatementSources(time_is_up);
+  sources.history_root = [&](Slot size) {
+    return invariants_.RootOf(size, node.disk.Read(size - 1));
+  };
   sources.sign = [&](const std::string& text) { return chain::Sign(node.disk.seed(), text); };
-  sources.past = [this, read = sources.past](const api::RangeCall& call) {
+  sources.read_past = [this, read = sources.read_past](const api::RangeCall& call) {
     Note(Situation::kStatementFromIndex);
     return read(call);
   };
@@ -101,7 +104,7 @@ void World::ComputeStatements(NodeId id, const std::function<bool()>& time_is_up
   if (has_stray_key) {
     PutStrayKey(machine(id));
   }
-  node.replica->statements().Work(sources, time_is_up);
+  node.replica->statements().RunJobs(sources, time_is_up);
   if (has_stray_key) {
     node.table->Erase(kv::kEntryPrefix + std::string(kStrayKey));
   }
@@ -119,7 +122,7 @@ void World::WorkOnStatements(NodeId id) {
     }
   }
   std::erase_if(StatementsOf(id).open, [&](const OpenStatements::Open& open) {
-    const auto result = statements.Take(open.id);
+    const auto result = statements.TakeResult(open.id);
     if (result && result->ok()) {
       CheckStatement(open, result->value());
     }
@@ -131,7 +134,7 @@ void World::WorkOnStatements(NodeId id) {
 }
 
 void World::CheckStatement(const OpenStatements::Open& open, const chain::SignedStatement& stated) {
-  Result<chain::Statement> statement = chain::OpenStatement(stated, open.head, open.signers);
+  Result<chain::Statement> statement = chain::VerifyStatement(stated, open.head, open.signers);
   if (!statement.ok()) {
     return Fail("S2: a collected statement does not verify: " + statement.status().message());
   }

@@ -23,10 +23,10 @@ void World::Install(NodeId id, Release release, Micros down) {
 bool World::Upgrade(NodeId id, ClusterVersion version, std::uint32_t without, OnAnswer on_answer) {
   left_out_[version] |= without;
   const api::ManageCall call{
-      .kind = api::ManageCall::Kind::kUpgrade, .version = version, .without = without};
+      .kind = api::ManageCall::Kind::kUpgrade, .version = version, .skipped_nodes = without};
   return Manage(id, call, [this, version, done = std::move(on_answer)](const api::Answer& answer) {
     const auto is_new = [version](const BlockPtr& block) {
-      return VersionNeeded(*block) >= version;
+      return RequiredVersion(*block) >= version;
     };
     if (answer.code == Code::kOk && std::ranges::none_of(invariants_.chain(), is_new)) {
       Fail("V4: an upgrade is acknowledged, and not decided");
@@ -54,7 +54,7 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
     if (!raises || !gates_.insert(block->hash).second) {
       continue;  // only the node that has sealed the block sees it first
     }
-    const ClusterVersion version = VersionNeeded(*block);
+    const ClusterVersion version = RequiredVersion(*block);
     const bool forms = block->slot() == 1;
     if (!forms && version == kFloorVersion && node.release == Release::kPresent) {
       NoteRaise(id);
@@ -65,8 +65,8 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
                   " raises the cluster version, and nobody has asked");
     }
     const std::uint32_t spared = forms ? 0 : left_out_.at(version);
-    for (const Member& member : node.replica->acceptor().log().MembersAt(block->slot()).all) {
-      if (member.admitted > block->slot()) {
+    for (const Member& member : node.replica->acceptor().log().MembersAt(block->slot()).entries) {
+      if (member.added_slot > block->slot()) {
         continue;  // A single voter may have decided later blocks already.
       }
       const NodeId other = member.id;
@@ -86,7 +86,7 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
 void World::NoteRaise(NodeId id) {
   const kv::StateMachine& state = machine(id);
   Note(Situation::kRaisedToTheFloor);
-  if (nodes_.at(id).room != replica::Room::kFree) {
+  if (nodes_.at(id).room != replica::DiskSpace::kAvailable) {
     Note(Situation::kRaisedOnFullDisks);
   }
   if (state.version() == kFirstVersion && !state.leases().all().empty()) {
@@ -102,7 +102,7 @@ void World::CommitWrite(NodeId id, const replica::LedgerWrite& write) {
     Fail("V3: the version in the head of node " + std::to_string(id) + " has fallen");
   }
   const auto is_above = [&node](const BlockPtr& block) {
-    return VersionNeeded(*block) > node.disk.version();
+    return RequiredVersion(*block) > node.disk.version();
   };
   if (std::ranges::any_of(write.blocks, is_above) || (write.base && is_above(write.base->block))) {
     Fail("V3: node " + std::to_string(id) + " has a block above the version in its head");
@@ -129,7 +129,7 @@ void World::CheckVersionOf(NodeId id, const replica::Outbound& message) {
     return;
   }
   for (Slot before = machine(id).applied() + 1; before < slot; ++before) {
-    if (VersionNeeded(*leader.acceptor().log().At(before)) >= kFloorVersion) {
+    if (RequiredVersion(*leader.acceptor().log().At(before)) >= kFloorVersion) {
       return;
     }
   }

@@ -18,10 +18,10 @@
 namespace cairn::json {
 namespace {
 
-constexpr std::size_t kShownRequests = 4;
-constexpr std::size_t kShownKeyBytes = 60;
+constexpr std::size_t kMaxSummaryRequests = 4;
+constexpr std::size_t kMaxSummaryKeyBytes = 60;
 /// Summaries don't decode larger transactions.
-constexpr std::size_t kShownTxnBytes = 4096;
+constexpr std::size_t kMaxSummaryTxnBytes = 4096;
 
 text::Json HeaderJson(const Block& block) {
   text::Json json;
@@ -34,55 +34,56 @@ text::Json HeaderJson(const Block& block) {
 }
 
 text::Json ValueJson(const Request& request) {
-  const api::OperationRow* row = api::FindOperation(request.op);
-  if (row != nullptr && !row->has_value) {
+  const api::OperationInfo* info = api::FindOperation(request.op);
+  if (info != nullptr && !info->has_value) {
     return nullptr;
   }
   if (api::IsTransaction(request.op)) {
     const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
-    return transaction.ok() ? TransactionJson(transaction.value()) : text::BytesJson(request.value);
+    return transaction.ok() ? TransactionJson(transaction.value())
+                            : text::BytesToJson(request.value);
   }
   if (const auto grant = api::DecodeGrant(request.value); request.op == Op::kLease && grant) {
     return {{"lease", text::ClientText(grant->id)}, {"seconds", grant->seconds}};
   }
-  if (const auto end = api::DecodeRevoke(request.value); request.op == Op::kRevoke && end) {
-    return {{"lease", text::ClientText(end->id)}};
+  if (const auto revoke = api::DecodeRevoke(request.value); request.op == Op::kRevoke && revoke) {
+    return {{"lease", text::ClientText(revoke->id)}};
   }
   if (const auto first = api::DecodeCompaction(request.value);
       request.op == Op::kCompact && first) {
     return {{"revision", *first}};
   }
-  if (const std::optional<ClusterVersion> version = VersionOf(request)) {
+  if (const std::optional<ClusterVersion> version = ParseVersionRequest(request)) {
     return {{"cluster_version", *version}};
   }
-  if (const std::optional<Revision> to = SkipOf(request)) {
+  if (const std::optional<Revision> to = ParseSkipRequest(request)) {
     return {{"revision", *to}};
   }
-  if (const std::optional<MembersRecord> record = MembersOf(request)) {
+  if (const std::optional<MembersRecord> record = ParseMembersRequest(request)) {
     text::Json members = text::Json::array();
-    for (const Member& member : record->all) {
+    for (const Member& member : record->entries) {
       members.push_back(MemberJson(member));
     }
     return {{"previous", record->previous}, {"members", std::move(members)}};
   }
-  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+  if (const std::optional<RetentionPolicy> policy = ParseRetainRequest(request)) {
     return PolicyJson(&*policy);
   }
-  if (const std::optional<CheckpointRecord> record = CheckpointOf(request)) {
-    return {{"ordered", record->ordered}};
+  if (const std::optional<CheckpointRecord> record = ParseCheckpointRequest(request)) {
+    return {{"ordered", record->forced}};
   }
-  if (const std::optional<PruneRecord> record = PruneOf(request)) {
+  if (const std::optional<PruneRecord> record = ParsePruneRequest(request)) {
     return {{"slot", record->slot},
             {"digest", record->digest.Hex()},
             {"revision", record->revision},
             {"imported", record->imported}};
   }
-  return text::BytesJson(request.value);
+  return text::BytesToJson(request.value);
 }
 
 /// Returns the put of a small transaction whose only write is one put under a condition.
 std::optional<api::TxnPut> ConditionalPutOf(const Request& request) {
-  if (!api::IsTransaction(request.op) || request.value.size() > kShownTxnBytes) {
+  if (!api::IsTransaction(request.op) || request.value.size() > kMaxSummaryTxnBytes) {
     return {};
   }
   const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
@@ -104,7 +105,7 @@ text::Json RequestJson(const Request& request, const std::string& author) {
   }
   text::Json json;
   json["op"] = api::NameOf(request.op);
-  json["key"] = text::BytesJson(request.key);
+  json["key"] = text::BytesToJson(request.key);
   json["value"] = ValueJson(request);
   json["client"] = text::ClientText(request.client);
   json["sequence"] = request.sequence;
@@ -114,14 +115,14 @@ text::Json RequestJson(const Request& request, const std::string& author) {
 
 text::Json RequestSummary(const Request& request) {
   text::Json json{{"op", api::NameOf(request.op)},
-                  {"key", text::Quote(request.key, kShownKeyBytes)}};
-  const api::OperationRow* const row = api::FindOperation(request.op);
+                  {"key", text::Quote(request.key, kMaxSummaryKeyBytes)}};
+  const api::OperationInfo* const info = api::FindOperation(request.op);
   const std::optional<api::TxnPut> put = ConditionalPutOf(request);
   if (put) {
-    json["may_put"] = text::Quote(put->key, kShownKeyBytes);
+    json["may_put"] = text::Quote(put->key, kMaxSummaryKeyBytes);
   }
-  if (put || (row != nullptr && row->has_key && row->has_value)) {
-    json["value"] = text::Quote(put ? put->value : request.value, kShownKeyBytes);
+  if (put || (info != nullptr && info->has_key && info->has_value)) {
+    json["value"] = text::Quote(put ? put->value : request.value, kMaxSummaryKeyBytes);
   }
   return json;
 }
@@ -132,7 +133,7 @@ text::Json BlockSummary(const Block& block) {
   json["bytes"] = block.encoded.size();
   json["requests"] = text::Json::array();
   for (const Request& request : block.requests) {
-    if (json["requests"].size() == kShownRequests) {
+    if (json["requests"].size() == kMaxSummaryRequests) {
       break;
     }
     json["requests"].push_back(RequestSummary(request));

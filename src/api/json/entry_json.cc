@@ -6,9 +6,9 @@ namespace cairn::json {
 
 text::Json EntryJson(const api::Entry& entry, bool with_value) {
   text::Json json;
-  json["key"] = text::BytesJson(entry.key);
+  json["key"] = text::BytesToJson(entry.key);
   if (with_value) {
-    json["value"] = text::BytesJson(entry.value);
+    json["value"] = text::BytesToJson(entry.value);
   }
   json["slot"] = entry.slot;
   json["revision"] = entry.revision;

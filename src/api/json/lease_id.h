@@ -10,6 +10,6 @@
 namespace cairn::json {
 
 /// Returns nullopt if `text` is not a valid, nonzero lease id.
-[[nodiscard]] std::optional<api::LeaseId> ParseLease(const std::string& text);
+[[nodiscard]] std::optional<api::LeaseId> ParseLeaseId(const std::string& text);
 
 }  // namespace cairn::json

@@ -25,8 +25,8 @@ text::Json MemberAddressJson(const MemberAddress& address) {
 text::Json MemberJson(const Member& member) {
   text::Json json;
   json["id"] = member.id;
-  json["role"] = std::string(NameOfRole(member.role));
-  json["admitted"] = member.admitted;
+  json["role"] = std::string(MemberRoleName(member.role));
+  json["admitted"] = member.added_slot;
   json["incarnation"] = member.incarnation == 0 ? text::Json(nullptr)
                                                 : text::Json(text::ClientText(member.incarnation));
   json.update(MemberAddressJson(member.address));

@@ -8,20 +8,20 @@
 namespace cairn::json {
 namespace {
 
-text::Json LiveTableJson(const api::MembersStatus& status) {
+text::Json MemberTableJson(const api::MembersStatus& status) {
   const Members& table = status.table;
-  const FormerMember* const leaving = table.Leaving();
+  const FormerMember* const leaving = table.LeavingVoter();
   text::Json json = {
       {"members", text::Json::array()},
-      {"members_at", table.changed},
+      {"members_at", table.changed_slot},
       {"former", text::Json::array()},
       {"leaving", leaving == nullptr ? text::Json() : text::Json(leaving->member.id)},
       {"waits", status.waits.empty() ? text::Json() : text::Json(status.waits)}};
   for (NodeId id = 1; id <= kMaxNodes; ++id) {
     if (const Member* const member = table.Find(id)) {
-      json["members"].push_back({{"id", id}, {"role", std::string(NameOfRole(member->role))}});
-    } else if (const FormerMember* const removal = table.RemovalOf(id)) {
-      json["former"].push_back({{"id", id}, {"removed", removal->until}});
+      json["members"].push_back({{"id", id}, {"role", std::string(MemberRoleName(member->role))}});
+    } else if (const FormerMember* const removal = table.FindRemoval(id)) {
+      json["former"].push_back({{"id", id}, {"removed", removal->end_slot}});
     }
   }
   return json;
@@ -91,7 +91,7 @@ text::Json PolicyJson(const RetentionPolicy* policy) {
   text::Json json = {{"retain", nullptr}, {"retain_seconds", nullptr}, {"drop_hashes", nullptr}};
   if (policy != nullptr) {
     const bool is_period = policy->kind == RetentionPolicy::Kind::kPeriod;
-    json["retain"] = is_period ? "period" : NameOfPolicy(*policy);
+    json["retain"] = is_period ? "period" : FormatRetentionPolicy(*policy);
     json["retain_seconds"] = is_period ? text::Json(policy->seconds) : text::Json(nullptr);
     json["drop_hashes"] = policy->drop_hashes;
   }
@@ -168,8 +168,8 @@ text::Json LiveNodeJson(NodeId node, const api::StatusReport* report) {
     json["all_speak"] = report->replica.all_speak;
     json["ready"] = api::WhyNotReady(*report).empty();
     json["faults"] = FaultsJson(report->coded_notes);
-    if (!report->members.table.all.empty()) {
-      json.update(LiveTableJson(report->members));
+    if (!report->members.table.entries.empty()) {
+      json.update(MemberTableJson(report->members));
     }
   }
   return json;

@@ -27,15 +27,15 @@ class JsonReader {
  public:
   Result<api::Transaction> Read(const Json& json) {
     api::Transaction transaction = ReadLists(json, kMaxTxnOperations);
-    return problem_.empty() ? Result<api::Transaction>(std::move(transaction))
-                            : Status::Usage(problem_);
+    return error_.empty() ? Result<api::Transaction>(std::move(transaction))
+                          : Status::Usage(error_);
   }
 
  private:
   /// `depth` is the number of nesting levels that are still allowed.
   api::Transaction ReadLists(const Json& json, std::size_t depth) {
     api::Transaction transaction;
-    Expect(json, {"compare", "then", "else"}, "a transaction");
+    ExpectFields(json, {"compare", "then", "else"}, "a transaction");
     for (const Json& compare : List(json, "compare")) {
       transaction.compares.push_back(ReadCompare(compare));
     }
@@ -48,10 +48,11 @@ class JsonReader {
     return transaction;
   }
 
-  void Fail(std::string problem) { problem_ = problem_.empty() ? std::move(problem) : problem_; }
+  void Fail(std::string error) { error_ = error_.empty() ? std::move(error) : error_; }
 
   /// Fails unless `json` is an object that has only the given fields.
-  void Expect(const Json& json, const std::vector<std::string>& fields, const std::string& what) {
+  void ExpectFields(const Json& json, const std::vector<std::string>& fields,
+                    const std::string& what) {
     if (!json.is_object()) {
       Fail(what + " is a JSON object, not " + text::Dump(json).substr(0, 80));
       return;
@@ -80,7 +81,7 @@ class JsonReader {
   std::string Bytes(const Json& json, const char* name) {
     const auto found = json.is_object() ? json.find(name) : json.end();
     const std::optional<std::string> bytes =
-        found == json.end() ? std::nullopt : text::BytesOf(*found);
+        found == json.end() ? std::nullopt : text::BytesFromJson(*found);
     if (!bytes) {
       Fail(text::Quote(name) + " is missing, or is neither a text nor {\"base64\": \"…\"}");
     }
@@ -103,7 +104,7 @@ class JsonReader {
     if (!json.contains("lease")) {
       return 0;
     }
-    const std::optional<api::LeaseId> id = ParseLease(Bytes(json, "lease"));
+    const std::optional<api::LeaseId> id = ParseLeaseId(Bytes(json, "lease"));
     if (!id) {
       Fail("\"lease\" has the 16 digits of a lease");
     }
@@ -132,7 +133,7 @@ class JsonReader {
       fields.emplace_back("lease");
       put.lease = Lease(json);
     }
-    Expect(json, fields, "such a put");
+    ExpectFields(json, fields, "such a put");
     return put;
   }
 
@@ -154,17 +155,17 @@ class JsonReader {
   }
 
   Compare ReadCompare(const Json& json) {
-    Expect(json,
-           {"key", "to", "prefix", "from_key", "is", "value", "version", "created", "revision",
-            "lease"},
-           "a comparison");
+    ExpectFields(json,
+                 {"key", "to", "prefix", "from_key", "is", "value", "version", "created",
+                  "revision", "lease"},
+                 "a comparison");
     Compare compare;
-    if (!problem_.empty()) {
+    if (!error_.empty()) {
       return compare;
     }
     compare.keys = Span(json, "key");
     int operands = 0;
-    for (const FieldName& field : kFields) {
+    for (const FieldName& field : kCompareFields) {
       if (json.contains(field.name)) {
         ++operands;
         compare.field = field.field;
@@ -191,24 +192,24 @@ class JsonReader {
       return ReadPut(json);
     }
     if (json.is_object() && json.contains("get")) {
-      Expect(json, {"get", "to", "prefix", "from_key", "limit", "keys_only", "count_only"},
-             "a get");
+      ExpectFields(json, {"get", "to", "prefix", "from_key", "limit", "keys_only", "count_only"},
+                   "a get");
       return TxnGet{.keys = Span(json, "get"),
                     .limit = Number(json, "limit"),
                     .keys_only = Flag(json, "keys_only"),
                     .count_only = Flag(json, "count_only")};
     }
     if (json.is_object() && json.contains("del")) {
-      Expect(json, {"del", "to", "prefix", "from_key", "all", "previous"}, "a del");
+      ExpectFields(json, {"del", "to", "prefix", "from_key", "all", "previous"}, "a del");
       TxnDelete del{.keys = Span(json, "del"), .previous = Flag(json, "previous")};
-      if (const Status meant = CheckDeleteAll(del.keys, Flag(json, "all"), R"("all": true)");
-          !meant.ok()) {
-        Fail(meant.message());
+      if (const Status status = CheckDeleteAll(del.keys, Flag(json, "all"), R"("all": true)");
+          !status.ok()) {
+        Fail(status.message());
       }
       return del;
     }
     if (json.is_object() && json.contains("txn") && depth > 0) {
-      Expect(json, {"txn"}, "a transaction within");
+      ExpectFields(json, {"txn"}, "a transaction within");
       return ReadLists(json["txn"], depth - 1);
     }
     Fail("an operation has one of the fields put, get, del and txn: " +
@@ -216,15 +217,15 @@ class JsonReader {
     return TxnGet{};
   }
 
-  std::string problem_;
+  std::string error_;
 };
 
 void PutSpan(const KeySpan& keys, const char* name, Json* json) {
-  (*json)[name] = text::BytesJson(keys.from);
+  (*json)[name] = text::BytesToJson(keys.from);
   if (keys.to && keys.to->empty()) {
     (*json)["from_key"] = true;
   } else if (keys.to) {
-    (*json)["to"] = text::BytesJson(*keys.to);
+    (*json)["to"] = text::BytesToJson(*keys.to);
   }
 }
 
@@ -236,7 +237,7 @@ void PutFlags(std::initializer_list<std::pair<const char*, bool>> flags, Json* j
   }
 }
 
-struct ShowOperation {
+struct OperationFormatter {
   Json operator()(const TxnGet& get) const {
     Json json;
     PutSpan(get.keys, "get", &json);
@@ -250,9 +251,9 @@ struct ShowOperation {
     return json;
   }
   Json operator()(const TxnPut& put) const {
-    Json json{{"put", text::BytesJson(put.key)}};
+    Json json{{"put", text::BytesToJson(put.key)}};
     if (!put.keep_value) {
-      json["value"] = text::BytesJson(put.value);
+      json["value"] = text::BytesToJson(put.value);
     }
     PutFlags({{"previous", put.previous},
               {"keep_value", put.keep_value},
@@ -269,15 +270,15 @@ struct ShowOperation {
     PutFlags({{"all", del.keys.from.empty() && del.keys.to}, {"previous", del.previous}}, &json);
     return json;
   }
-  Json operator()(const api::Transaction& within) const {
-    return {{"txn", TransactionJson(within)}};
+  Json operator()(const api::Transaction& nested) const {
+    return {{"txn", TransactionJson(nested)}};
   }
 };
 
 Json BranchJson(const std::vector<api::TxnOperation>& operations) {
   Json json = Json::array();
   for (const api::TxnOperation& operation : operations) {
-    json.push_back(std::visit(ShowOperation{}, operation));
+    json.push_back(std::visit(OperationFormatter{}, operation));
   }
   return json;
 }
@@ -293,21 +294,21 @@ Status CheckDeleteAll(const api::KeySpan& keys, bool all, const std::string& opt
                                  " if you mean that");
 }
 
-Result<api::Transaction> ReadTransaction(const Json& json) { return JsonReader().Read(json); }
+Result<api::Transaction> ParseTransaction(const Json& json) { return JsonReader().Read(json); }
 
 Json TransactionJson(const api::Transaction& transaction) {
   Json json;
   json["compare"] = Json::array();
   for (const Compare& compare : transaction.compares) {
-    Json one;
-    PutSpan(compare.keys, "key", &one);
-    one["is"] = NameOf(compare.relation);
-    one[NameOf(compare.field)] = compare.field == Compare::Field::kValue
-                                     ? text::BytesJson(compare.value)
-                                 : compare.field == Compare::Field::kLease && compare.number != 0
-                                     ? Json(text::ClientText(compare.number))
-                                     : Json(compare.number);
-    json["compare"].push_back(std::move(one));
+    Json item;
+    PutSpan(compare.keys, "key", &item);
+    item["is"] = NameOf(compare.relation);
+    item[NameOf(compare.field)] = compare.field == Compare::Field::kValue
+                                      ? text::BytesToJson(compare.value)
+                                  : compare.field == Compare::Field::kLease && compare.number != 0
+                                      ? Json(text::ClientText(compare.number))
+                                      : Json(compare.number);
+    json["compare"].push_back(std::move(item));
   }
   json["then"] = BranchJson(transaction.then);
   json["else"] = BranchJson(transaction.otherwise);
@@ -319,11 +320,11 @@ Json ResultJson(const api::TxnResult& result) {
   json["succeeded"] = result.succeeded;
   json["results"] = Json::array();
   for (const api::TxnPart& part : result.parts) {
-    Json one{{"count", part.count}, {"more", part.more}, {"entries", Json::array()}};
+    Json item{{"count", part.count}, {"more", part.more}, {"entries", Json::array()}};
     for (const api::Entry& entry : part.entries) {
-      one["entries"].push_back(EntryJson(entry, true));
+      item["entries"].push_back(EntryJson(entry, true));
     }
-    json["results"].push_back(std::move(one));
+    json["results"].push_back(std::move(item));
   }
   return json;
 }

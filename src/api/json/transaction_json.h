@@ -17,7 +17,7 @@
 namespace cairn::json {
 
 /// Returns kUsage if the JSON does not have the form above.
-[[nodiscard]] Result<api::Transaction> ReadTransaction(const text::Json& json);
+[[nodiscard]] Result<api::Transaction> ParseTransaction(const text::Json& json);
 /// Returns kUsage unless `all` is set exactly if `keys` is a range with an empty start. This stops
 /// an unset shell variable from deleting every key. `option` is how the user spells `all`.
 [[nodiscard]] Status CheckDeleteAll(const api::KeySpan& keys, bool all, const std::string& option);

@@ -11,27 +11,30 @@ Step Call::Next(Micros now) {
     const auto* range = std::get_if<api::RangeCall>(&call_);
     const bool is_past = range != nullptr && range->view == api::View::kAt;
     const Micros wait =
-        range != nullptr && terms().patience > 0 ? range->wait_ms * Micros{1000} : 0;
-    until_ = terms().Limit(now + wait, is_past ? terms().past_patience : terms().patience);
+        range != nullptr && timeouts().timeout > 0 ? range->wait_ms * Micros{1000} : 0;
+    call_deadline_ = timeouts().DeadlineAfter(
+        now + wait, is_past ? timeouts().past_read_timeout : timeouts().timeout);
   } else if (phase_ == Phase::kRefused) {
-    phase_ = Phase::kPausing;
-    again_ = now + kPause;
+    phase_ = Phase::kBackingOff;
+    retry_at_ = now + kRetryDelay;
   }
-  if (phase_ == Phase::kNew ? now >= terms().deadline : std::max(now, again_) >= until_) {
+  if (phase_ == Phase::kNew ? now >= timeouts().deadline
+                            : std::max(now, retry_at_) >= call_deadline_) {
     GiveUp();
   }
   if (ended()) {
     return {};
   }
-  if (phase_ == Phase::kOpen || now < again_) {
-    return {.kind = Step::Kind::kWait, .until = phase_ == Phase::kOpen ? until_ : again_};
+  if (phase_ == Phase::kInFlight || now < retry_at_) {
+    return {.kind = Step::Kind::kWait,
+            .until = phase_ == Phase::kInFlight ? call_deadline_ : retry_at_};
   }
-  phase_ = Phase::kOpen;
-  return {.kind = Step::Kind::kCall, .call = &call_, .until = until_};
+  phase_ = Phase::kInFlight;
+  return {.kind = Step::Kind::kCall, .call = &call_, .until = call_deadline_};
 }
 
-void Call::Take(api::ReplyBody reply) {
-  if (ended() || phase_ != Phase::kOpen) {
+void Call::OnReply(api::ReplyBody reply) {
+  if (ended() || phase_ != Phase::kInFlight) {
     return;
   }
   reply_ = std::move(reply);
@@ -45,7 +48,7 @@ void Call::Take(api::ReplyBody reply) {
     answer = &std::get<api::Answer>(reply_);
   }
   if (failed && answer->reason != Reason::kInjectedFault &&
-      !api::Transmissions(false).Settles(*answer)) {
+      !api::Transmissions(false).RecordAnswer(*answer)) {
     phase_ = Phase::kRefused;
   } else {
     End(answer == nullptr ? Status() : answer->status());
@@ -55,15 +58,15 @@ void Call::Take(api::ReplyBody reply) {
 void Call::Cancel() { GiveUp(); }
 
 void Call::ExtendTimeout(Micros now) {
-  until_ = std::max(until_, terms().Limit(now, terms().patience));
+  call_deadline_ = std::max(call_deadline_, timeouts().DeadlineAfter(now, timeouts().timeout));
 }
 
 void Call::GiveUp() {
   if (ended()) {
     return;
   }
-  if (phase_ == Phase::kNew || phase_ == Phase::kOpen) {
-    reply_ = api::Answer{Code::kUnavailable, kNoAnswer, 0, {}};
+  if (phase_ == Phase::kNew || phase_ == Phase::kInFlight) {
+    reply_ = api::Answer{Code::kUnavailable, kTimeoutMessage, 0, {}};
   }
   auto& answer = std::get<api::Answer>(reply_);
   answer.code = Code::kUnavailable;

@@ -5,14 +5,15 @@
 
 namespace cairn::ops {
 
-inline constexpr const char* kNoAnswer = "the node has not answered in time";
+inline constexpr const char* kTimeoutMessage = "the node has not answered in time";
 
 class Call final : public Op {
  public:
-  explicit Call(api::CallBody call, const Terms& terms = {}) : Op(terms), call_(std::move(call)) {}
+  explicit Call(api::CallBody call, const Timeouts& timeouts = {})
+      : Op(timeouts), call_(std::move(call)) {}
 
   [[nodiscard]] Step Next(Micros now) override;
-  void Take(api::ReplyBody reply) override;
+  void OnReply(api::ReplyBody reply) override;
   void Cancel() override;
   void ExtendTimeout(Micros now) override;
 
@@ -24,15 +25,15 @@ class Call final : public Op {
   [[nodiscard]] const api::CallBody& call() const { return call_; }
 
  private:
-  enum class Phase : std::uint8_t { kNew, kOpen, kRefused, kPausing };
+  enum class Phase : std::uint8_t { kNew, kInFlight, kRefused, kBackingOff };
 
   void GiveUp();
 
   api::CallBody call_;
   api::ReplyBody reply_;
   Phase phase_ = Phase::kNew;
-  Micros until_ = 0;
-  Micros again_ = 0;
+  Micros call_deadline_ = 0;
+  Micros retry_at_ = 0;
 };
 
 }  // namespace cairn::ops

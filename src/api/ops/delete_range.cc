@@ -4,8 +4,8 @@
 
 namespace cairn::ops {
 
-DeleteRange::DeleteRange(Session* session, api::TxnDelete what, const Terms& terms)
-    : Compound(terms), transact_(session, {.then = {std::move(what)}}, {}, terms) {
+DeleteRange::DeleteRange(Session* session, api::TxnDelete del, const Timeouts& timeouts)
+    : CompositeOp(timeouts), transact_(session, {.then = {std::move(del)}}, {}, timeouts) {
   Await(&transact_);
 }
 

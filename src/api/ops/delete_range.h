@@ -7,13 +7,13 @@
 
 namespace cairn::ops {
 
-class DeleteRange final : public Compound {
+class DeleteRange final : public CompositeOp {
  public:
-  DeleteRange(Session* session, api::TxnDelete what, const Terms& terms = {});
+  DeleteRange(Session* session, api::TxnDelete del, const Timeouts& timeouts = {});
 
   [[nodiscard]] bool applied() const override { return transact_.applied(); }
   // deleted() and answer() are final before the first output.
-  [[nodiscard]] std::uint64_t deleted() const { return transact_.piece().count; }
+  [[nodiscard]] std::uint64_t deleted() const { return transact_.output_info().count; }
   [[nodiscard]] const api::Answer& answer() const { return transact_.answer(); }
 
   /// Outputs the deleted entries again, without a write. Requires: an output or a successful end.
@@ -21,7 +21,7 @@ class DeleteRange final : public Compound {
 
  private:
   void Advance() override;
-  [[nodiscard]] bool Survives(const Status& /*failure*/) const override { return true; }
+  [[nodiscard]] bool HandlesFailure(const Status& /*failure*/) const override { return true; }
 
   Transact transact_;
 };

@@ -11,24 +11,24 @@
 
 namespace cairn::ops {
 
-class FindWrite final : public Compound {
+class FindWrite final : public CompositeOp {
  public:
   /// If `revision` is 0, finds the put of the key's current value. Ends with kNotFound if there is
   /// no such write, and with kFutureRevision or kCompacted if the revision can't be read.
-  FindWrite(std::string key, Revision at, const Terms& terms = {})
-      : Compound(terms), key_(std::move(key)), at_(at) {}
+  FindWrite(std::string key, Revision revision, const Timeouts& timeouts = {})
+      : CompositeOp(timeouts), key_(std::move(key)), revision_(revision) {}
 
   /// Returns the call that requests the write's receipt. Requires: the op has succeeded.
-  [[nodiscard]] const api::ReceiptCall& found() const { return found_; }
+  [[nodiscard]] const api::ReceiptCall& receipt_call() const { return receipt_call_; }
 
  private:
   void Advance() override;
   void Read(api::View view, Revision revision);
 
   std::string key_;
-  Revision at_;
+  Revision revision_;
   std::optional<Call> call_;
-  api::ReceiptCall found_;
+  api::ReceiptCall receipt_call_;
 };
 
 }  // namespace cairn::ops

@@ -22,21 +22,21 @@ namespace cairn::ops {
 
 inline constexpr Micros kNever = ~Micros{0};
 /// The delay before a retry, which gives a node without a leader time to find one.
-inline constexpr Micros kPause = 50'000;
+inline constexpr Micros kRetryDelay = 50'000;
 
 /// The time limits of an op. All times are on the clock that the driver passes to Next.
-struct Terms {
+struct Timeouts {
   Micros deadline = kNever;  ///< At this time the op ends as if it were cancelled.
   /// How long one call is retried while the node is unavailable. The default is etcd's request
   /// timeout. 0 sends the call once, for a driver that tries several nodes itself and passes their
   /// combined result as one reply.
-  Micros patience = 7 * kSecond;
+  Micros timeout = 7 * kSecond;
   /// Replaces `timeout` for reads at a past revision, for which a node may have to build an index.
-  Micros past_patience = 600 * kSecond;
+  Micros past_read_timeout = 600 * kSecond;
 
   /// Returns `now + duration`, or the deadline if that is earlier.
-  [[nodiscard]] Micros Limit(Micros now, Micros span) const {
-    return now >= deadline || span >= deadline - now ? deadline : now + span;
+  [[nodiscard]] Micros DeadlineAfter(Micros now, Micros duration) const {
+    return now >= deadline || duration >= deadline - now ? deadline : now + duration;
   }
 };
 
@@ -50,14 +50,14 @@ struct Step {
 
 class Op {
  public:
-  explicit Op(const Terms& terms) : terms_(terms) {}
+  explicit Op(const Timeouts& timeouts) : timeouts_(timeouts) {}
   virtual ~Op() = default;
   Op(const Op&) = delete;
   Op& operator=(const Op&) = delete;
 
   [[nodiscard]] virtual Step Next(Micros now) = 0;
   /// Delivers the reply to the call in flight.
-  virtual void Take(api::ReplyBody reply) = 0;
+  virtual void OnReply(api::ReplyBody reply) = 0;
   /// Ends the op, which then sends nothing more. Destroying the op has the same effect.
   virtual void Cancel() = 0;
   /// Restarts Timeouts::timeout for the current call, because the node is still working on it. The
@@ -68,7 +68,7 @@ class Op {
   /// Returns the result once the op has ended. kUnavailable means that nothing was or will be
   /// applied. kUnknownOutcome means that a write may be applied, now or later.
   [[nodiscard]] const Status& status() const { return status_; }
-  [[nodiscard]] const Terms& terms() const { return terms_; }
+  [[nodiscard]] const Timeouts& timeouts() const { return timeouts_; }
   /// Returns true if a write was decided. A failure then never claims that nothing was applied.
   [[nodiscard]] virtual bool applied() const { return false; }
 
@@ -83,18 +83,18 @@ class Op {
   }
 
  private:
-  Terms terms_;
+  Timeouts timeouts_;
   Status status_;
   bool ended_ = false;
 };
 
 /// The base of ops that run child ops one after another and output entries.
-class Compound : public Op {
+class CompositeOp : public Op {
  public:
   using Op::Op;
 
   [[nodiscard]] Step Next(Micros now) final;
-  void Take(api::ReplyBody reply) final;
+  void OnReply(api::ReplyBody reply) final;
   void Cancel() final;
   void ExtendTimeout(Micros now) final;
 
@@ -105,10 +105,10 @@ class Compound : public Op {
   /// Decides the next step. Called when there is no child, or the child has output or has ended.
   virtual void Advance() = 0;
   /// Called when the child fails. Returns true if Advance handles that, and false to fail this op.
-  [[nodiscard]] virtual bool Survives(const Status& /*failure*/) const { return false; }
+  [[nodiscard]] virtual bool HandlesFailure(const Status& /*failure*/) const { return false; }
 
   /// Runs `op` (not owned) as the child until it ends. Null abandons the current child.
-  void Await(Op* op) { awaited_ = op; }
+  void Await(Op* op) { child_ = op; }
   /// Makes Next return kOutput, even if the op ends in the same Advance.
   void Emit(std::vector<api::Entry> entries);
   void Fail(const Status& failure);
@@ -116,14 +116,14 @@ class Compound : public Op {
   void Reset();
 
  private:
-  Op* awaited_ = nullptr;
+  Op* child_ = nullptr;
   std::vector<api::Entry> entries_;
-  bool emits_ = false;
+  bool has_output_ = false;
   Micros paused_until_ = 0;
 };
 
 /// Returns the approximate memory use of an entry.
-[[nodiscard]] inline std::size_t BytesOf(const api::Entry& entry) {
+[[nodiscard]] inline std::size_t EntryBytes(const api::Entry& entry) {
   return sizeof entry + entry.key.size() + entry.value.size();
 }
 

@@ -12,7 +12,7 @@ bool IsBetween(std::string_view key, const std::string& from, const std::string&
 }  // namespace
 
 void Overlay::Add(const api::TxnDelete& del) {
-  const auto& span = deleted_.emplace_back(del.keys.from, EndOf(del.keys));
+  const auto& span = deleted_ranges_.emplace_back(del.keys.from, EndOf(del.keys));
   std::erase_if(puts_,
                 [&](const auto& put) { return IsBetween(put.first, span.first, span.second); });
 }
@@ -20,8 +20,9 @@ void Overlay::Add(const api::TxnDelete& del) {
 void Overlay::Apply(const std::string& from, const std::string& to, bool keys_only,
                     std::vector<api::Entry>* entries) const {
   std::erase_if(*entries, [this](const api::Entry& entry) {
-    return std::ranges::any_of(
-        deleted_, [&](const auto& span) { return IsBetween(entry.key, span.first, span.second); });
+    return std::ranges::any_of(deleted_ranges_, [&](const auto& span) {
+      return IsBetween(entry.key, span.first, span.second);
+    });
   });
   for (const auto& [key, put] : puts_) {
     if (!IsBetween(key, from, to)) {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/ops/query.h"
+#include "api/ops/scan_query.h"
 #include "api/transaction.h"
 
 namespace cairn::ops {
@@ -30,7 +30,7 @@ class Overlay {
   Slot slot_;
   Revision revision_;
   std::map<std::string_view, const api::TxnPut*> puts_;  // Excludes puts that a later delete undid.
-  std::vector<std::pair<std::string, std::string>> deleted_;
+  std::vector<std::pair<std::string, std::string>> deleted_ranges_;
 };
 
 }  // namespace cairn::ops

@@ -1,67 +1,72 @@
 #include "api/ops/scan.h"
 
-#include "api/ops/ascent.h"
-#include "api/ops/descent.h"
-#include "api/ops/sorter.h"
+#include "api/ops/forward_scan.h"
+#include "api/ops/reverse_scan.h"
+#include "api/ops/sorted_scan.h"
 
 namespace cairn::ops {
 namespace {
 
-std::unique_ptr<Source> SourceFor(const Query& query, const Terms& terms) {
-  const Shape& shape = query.shape;
+std::unique_ptr<ScanStrategy> MakeStrategy(const ScanQuery& query, const Timeouts& timeouts) {
+  const ScanShape& shape = query.shape;
   // A single key has no order.
   if (shape.count_only || (shape.sort == SortBy::kKey && !shape.descending) ||
       query.to == api::KeyAfter(query.from)) {
-    return std::make_unique<Ascent>(query, terms);
+    return std::make_unique<ForwardScan>(query, timeouts);
   }
   if (shape.sort == SortBy::kKey) {
-    return std::make_unique<Descent>(query, terms);
+    return std::make_unique<ReverseScan>(query, timeouts);
   }
-  return std::make_unique<Sorter>(query, terms);
+  return std::make_unique<SortedScan>(query, timeouts);
 }
 
 }  // namespace
 
-Scan::Scan(Query query, const Terms& terms) : Compound(terms), query_(std::move(query)) {}
+Scan::Scan(ScanQuery query, const Timeouts& timeouts)
+    : CompositeOp(timeouts), query_(std::move(query)) {}
 
 Scan::~Scan() = default;
 
 bool Scan::IsAtLastOutput() const {
-  return source_->ended() || summary_.returned == query_.shape.limit;
+  return strategy_->ended() || summary_.returned == query_.shape.limit;
 }
 
 void Scan::Restart() {
   Reset();
-  source_.reset();
-  present_.reset();
+  strategy_.reset();
+  revision_call_.reset();
   if (summary_.revision != 0) {
     query_.revision = summary_.revision;
-    query_.goes_on = true;
+    query_.is_continuation = true;
   }
-  summary_ = {.revision = summary_.revision, .present = summary_.present, .slot = summary_.slot};
+  summary_ = {.revision = summary_.revision,
+              .current_revision = summary_.current_revision,
+              .slot = summary_.slot};
 }
 
 void Scan::Advance() {
-  if (!source_) {
-    if (present_) {
-      summary_.present = present_->part().revision;
-    } else if (query_.finds_present && query_.revision != 0 && summary_.present == 0) {
-      present_ = std::make_unique<Call>(RevisionCall(query_.from, query_.stale), terms());
-      return Await(present_.get());
+  if (!strategy_) {
+    if (revision_call_) {
+      summary_.current_revision = revision_call_->part().revision;
+    } else if (query_.wants_current_revision && query_.revision != 0 &&
+               summary_.current_revision == 0) {
+      revision_call_ = std::make_unique<Call>(RevisionCall(query_.from, query_.stale), timeouts());
+      return Await(revision_call_.get());
     }
-    source_ = SourceFor(query_, terms());
-    return Await(source_.get());
+    strategy_ = MakeStrategy(query_, timeouts());
+    return Await(strategy_.get());
   }
-  const Summary& found = source_->summary();
-  const Revision present = query_.revision == 0 ? found.revision : summary_.present;
-  const Slot slot = summary_.slot == 0 ? found.slot : summary_.slot;
-  summary_ = found;
-  summary_.present = present;
+  const ScanSummary& latest = strategy_->summary();
+  const Revision current_revision =
+      query_.revision == 0 ? latest.revision : summary_.current_revision;
+  const Slot slot = summary_.slot == 0 ? latest.slot : summary_.slot;
+  summary_ = latest;
+  summary_.current_revision = current_revision;
   summary_.slot = slot;
-  if (source_->entries().empty()) {
+  if (strategy_->entries().empty()) {
     return End({});
   }
-  Emit(std::exchange(source_->entries(), {}));
+  Emit(std::exchange(strategy_->entries(), {}));
 }
 
 }  // namespace cairn::ops

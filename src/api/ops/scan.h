@@ -7,18 +7,18 @@
 
 #include "api/ops/call.h"
 #include "api/ops/op.h"
-#include "api/ops/query.h"
+#include "api/ops/scan_query.h"
 
 namespace cairn::ops {
 
-class Source;
+class ScanStrategy;
 
-class Scan final : public Compound {
+class Scan final : public CompositeOp {
  public:
-  explicit Scan(Query query, const Terms& terms = {});
+  explicit Scan(ScanQuery query, const Timeouts& timeouts = {});
   ~Scan() override;
 
-  [[nodiscard]] const Summary& summary() const { return summary_; }
+  [[nodiscard]] const ScanSummary& summary() const { return summary_; }
   /// Returns true if the current output is certainly the last. False does not promise another.
   [[nodiscard]] bool IsAtLastOutput() const;
   /// Starts over, at the same revision if one was read. The entries and the summary will be the
@@ -28,10 +28,10 @@ class Scan final : public Compound {
  private:
   void Advance() override;
 
-  Query query_;
-  Summary summary_;
-  std::unique_ptr<Call> present_;
-  std::unique_ptr<Source> source_;
+  ScanQuery query_;
+  ScanSummary summary_;
+  std::unique_ptr<Call> revision_call_;
+  std::unique_ptr<ScanStrategy> strategy_;
 };
 
 }  // namespace cairn::ops

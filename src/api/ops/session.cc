@@ -23,8 +23,8 @@ bool WasRecorded(const api::Answer& outcome) {
   }
 }
 
-Session::Session(std::function<std::uint64_t()> random, Base base)
-    : random_(std::move(random)), by_hello_(base == Base::kByHello) {
+Session::Session(std::function<std::uint64_t()> random, BaseSource base_source)
+    : random_(std::move(random)), by_hello_(base_source == BaseSource::kByHello) {
   Renew();
 }
 
@@ -32,56 +32,58 @@ void Session::Renew() {
   for (id_ = 0; id_ == 0;) {
     id_ = random_();
   }
-  next_ = 1;
+  next_sequence_ = 1;
   base_.reset();
   refused_ = false;
   abandoned_ = 0;
-  open_.clear();
+  in_flight_.clear();
 }
 
-bool Session::IsDue(Micros now) const {
-  return open_.empty() && next_ > 1 && (refused_ || now > last_use_ + kSessionIdle);
+bool Session::IsRenewalDue(Micros now) const {
+  return in_flight_.empty() && next_sequence_ > 1 &&
+         (refused_ || now > last_use_ + kSessionIdleTimeout);
 }
 
-bool Session::Freshen(Micros now) {
-  const bool is_spent = IsSpent(now);
-  if (is_spent) {
+bool Session::RenewIfExpired(Micros now) {
+  const bool is_expired = IsExpired(now);
+  if (is_expired) {
     Renew();
   }
-  return is_spent;
+  return is_expired;
 }
 
-bool Session::NeedsFence(Micros now) const { return abandoned_ != 0 && IsDue(now); }
+bool Session::NeedsFence(Micros now) const { return abandoned_ != 0 && IsRenewalDue(now); }
 
-void Session::Learn(Slot decided) { base_ = std::min(base_.value_or(decided), decided); }
+void Session::LowerBase(Slot decided) { base_ = std::min(base_.value_or(decided), decided); }
 
-void Session::Stamp(Request* request, Slot decided) {
+void Session::StampBase(Request* request, Slot decided) {
   const bool is_own = request->client == id_;
   if (is_own) {
-    Learn(decided);
+    LowerBase(decided);
   }
   request->session_base = is_own ? base_.value_or(0) : std::min(request->session_base, decided);
 }
 
-bool Session::Number(Request* request, Micros now) {
-  if (!open_.empty() && (open_.front() < abandoned_ || next_ - open_.front() >= kMaxOpenRequests)) {
+bool Session::AssignSequence(Request* request, Micros now) {
+  if (!in_flight_.empty() && (in_flight_.front() < abandoned_ ||
+                              next_sequence_ - in_flight_.front() >= kMaxOpenRequests)) {
     return false;
   }
-  open_.push_back(next_);
+  in_flight_.push_back(next_sequence_);
   last_use_ = now;
   request->client = id_;
-  request->sequence = next_++;
-  request->first_open = open_.front();
+  request->sequence = next_sequence_++;
+  request->first_open = in_flight_.front();
   request->session_base = base_.value_or(0);
   return true;
 }
 
-void Session::End(const Request& request, const api::Answer& outcome, Micros now) {
-  const auto open = std::ranges::lower_bound(open_, request.sequence);
-  if (request.client != id_ || open == open_.end() || *open != request.sequence) {
+void Session::EndRequest(const Request& request, const api::Answer& outcome, Micros now) {
+  const auto it = std::ranges::lower_bound(in_flight_, request.sequence);
+  if (request.client != id_ || it == in_flight_.end() || *it != request.sequence) {
     return;
   }
-  open_.erase(open);
+  in_flight_.erase(it);
   last_use_ = std::max(last_use_, now);
   if (WasRecorded(outcome)) {
     refused_ = false;

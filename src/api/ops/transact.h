@@ -16,15 +16,15 @@
 #include <vector>
 
 #include "api/ops/op.h"
-#include "api/ops/query.h"
 #include "api/ops/scan.h"
+#include "api/ops/scan_query.h"
 #include "api/ops/write.h"
 #include "api/transaction.h"
 
 namespace cairn::ops {
 
 /// Describes one output, whose entries are those that a get found, or a put or delete replaced.
-struct Piece {
+struct OutputInfo {
   std::size_t index = 0;  ///< Index among the executed operations, as in TxnResult::parts.
   const api::TxnOperation* operation = nullptr;  ///< Valid as long as the op exists.
   std::size_t depth = 0;                         ///< Number of nested transactions around it.
@@ -37,13 +37,13 @@ struct Piece {
   bool more = false;  ///< A get's limit cut off entries.
 };
 
-class Transact final : public Compound {
+class Transact final : public CompositeOp {
  public:
   /// `shapes` is empty, or has one shape for each TxnGet (`then` before `otherwise`, depth first),
   /// which overrides the get's limit, keys_only and count_only. If the transaction exceeds a limit,
   /// the op sends nothing and fails with kUsage.
-  Transact(Session* session, api::Transaction transaction, std::vector<Shape> shapes = {},
-           const Terms& terms = {});
+  Transact(Session* session, api::Transaction transaction, std::vector<ScanShape> shapes = {},
+           const Timeouts& timeouts = {});
 
   /// Runs the transaction as a read, which needs no block and no write permission. For `stale`, see
   /// api::RangeCall. Requires: api::IsReadOnly holds, and the op has not started.
@@ -53,7 +53,7 @@ class Transact final : public Compound {
   void DeferValues() { defers_values_ = true; }
 
   /// Describes the current output.
-  [[nodiscard]] const Piece& piece() const { return piece_; }
+  [[nodiscard]] const OutputInfo& output_info() const { return output_info_; }
   /// Is false with RunAsRead. Like succeeded() and answer(), it is final before the first output.
   [[nodiscard]] bool applied() const override { return applied_ && !stale_read_.has_value(); }
   [[nodiscard]] bool succeeded() const { return answer_.code == Code::kOk; }
@@ -64,28 +64,28 @@ class Transact final : public Compound {
   void Restart();
 
  private:
-  struct Ran {
+  struct ExecutedOperation {
     const api::TxnOperation* operation = nullptr;
     std::size_t depth = 0;
     api::TxnPart part = {};
-    bool changes = false;
+    bool changes_store = false;
   };
 
   void Advance() override;
-  [[nodiscard]] bool Survives(const Status& failure) const override;
+  [[nodiscard]] bool HandlesFailure(const Status& failure) const override;
   void Send();
-  void TakeAnswer();
-  [[nodiscard]] bool List(const std::vector<api::TxnOperation>& branch, std::size_t depth,
-                          std::vector<api::TxnPart>* parts);
-  void Begin(const Ran& ran);
-  void TakeRead(Ran& ran);
-  void Put(std::vector<api::Entry> entries, bool last);
-  [[nodiscard]] Shape ShapeOf(const api::TxnGet& get) const;
-  [[nodiscard]] Query QueryOf(const Ran& ran) const;
+  void OnAnswer();
+  [[nodiscard]] bool CollectExecuted(const std::vector<api::TxnOperation>& branch,
+                                     std::size_t depth, std::vector<api::TxnPart>* parts);
+  void BeginOperation(const ExecutedOperation& executed);
+  void OnScanOutput(ExecutedOperation& executed);
+  void EmitOutput(std::vector<api::Entry> entries, bool last);
+  [[nodiscard]] ScanShape ShapeOf(const api::TxnGet& get) const;
+  [[nodiscard]] ScanQuery QueryOf(const ExecutedOperation& executed) const;
 
   Session* session_;
   api::Transaction transaction_;
-  std::vector<Shape> shapes_;
+  std::vector<ScanShape> shapes_;
   std::vector<api::TxnGet*> gets_;  // Parallel to shapes_.
   std::optional<Write> write_;
   std::optional<bool> stale_read_;  // Set by RunAsRead.
@@ -93,12 +93,12 @@ class Transact final : public Compound {
   api::Answer answer_;
   bool defers_values_ = false;
   bool applied_ = false;
-  bool forgotten_ = false;  // The node no longer had the result.
-  bool is_lost_ = false;    // The result can't be rebuilt from past revisions.
-  std::vector<Ran> ran_;
+  bool result_evicted_ = false;  // The node no longer had the result.
+  bool result_lost_ = false;     // The result can't be rebuilt from past revisions.
+  std::vector<ExecutedOperation> executed_;
   std::size_t next_ = 0;  // Index into executed_.
   std::unique_ptr<Scan> scan_;
-  Piece piece_;
+  OutputInfo output_info_;
 };
 
 }  // namespace cairn::ops

@@ -8,13 +8,13 @@ namespace cairn::ops {
 namespace {
 
 /// A write that waits for a sequence number polls after half its wait so far, within these bounds.
-constexpr Micros kShortestLook = 500;
-constexpr Micros kLongestLook = 10'000;
+constexpr Micros kMinPollInterval = 500;
+constexpr Micros kMaxPollInterval = 10'000;
 
 }  // namespace
 
-Write::Write(Session* session, Request request, const Terms& terms)
-    : Op(terms), session_(session), call_(api::Write{std::move(request)}) {
+Write::Write(Session* session, Request request, const Timeouts& timeouts)
+    : Op(timeouts), session_(session), call_(api::Write{std::move(request)}) {
   this->request().client = 0;
 }
 
@@ -22,30 +22,30 @@ Write::~Write() { Write::Cancel(); }
 
 bool Write::applied() const { return ended() && WasRecorded(answer_); }
 
-bool Write::Number(Micros now) {
+bool Write::AssignSequence(Micros now) {
   if (request().client != 0) {
     return true;
   }
-  (void)session_->Freshen(now);
+  (void)session_->RenewIfExpired(now);
   now_ = now;
-  return session_->Number(&request(), now);
+  return session_->AssignSequence(&request(), now);
 }
 
-void Write::Stamp(Slot decided) {
-  if (!sent_.Doubtful()) {
-    session_->Stamp(&request(), decided);
+void Write::StampBase(Slot decided) {
+  if (!transmissions_.IsInDoubt()) {
+    session_->StampBase(&request(), decided);
   }
 }
 
-void Write::Sent(Micros now) {
-  sent_.Sent();
-  phase_ = Phase::kOpen;
+void Write::OnSent(Micros now) {
+  transmissions_.RecordSent();
+  phase_ = Phase::kInFlight;
   now_ = sent_at_ = now;
 }
 
 Step Write::Next(Micros now) {
   now_ = now;
-  if (now >= terms().deadline) {
+  if (now >= timeouts().deadline) {
     Cancel();
   }
   if (ended()) {
@@ -55,32 +55,35 @@ Step Write::Next(Micros now) {
     return Prepare(now);
   }
   if (phase_ == Phase::kRefused) {
-    phase_ = Phase::kPausing;
-    again_ = now + kPause;
+    phase_ = Phase::kBackingOff;
+    retry_at_ = now + kRetryDelay;
     // Don't retry if the refusal could come too late: that would make a certain outcome unknown.
     const Micros refusal_time = now - std::min(now, sent_at_);
-    if (sent_.SurelyRefused() && again_ + refusal_time + refusal_time / 4 >= until_) {
-      again_ = until_;
+    if (transmissions_.IsCertainlyRefused() &&
+        retry_at_ + refusal_time + refusal_time / 4 >= call_deadline_) {
+      retry_at_ = call_deadline_;
     }
   }
-  if (std::max(now, again_) >= until_) {
+  if (std::max(now, retry_at_) >= call_deadline_) {
     Cancel();
     return {};
   }
-  if (phase_ == Phase::kOpen || now < again_) {
-    return {.kind = Step::Kind::kWait, .until = phase_ == Phase::kOpen ? until_ : again_};
+  if (phase_ == Phase::kInFlight || now < retry_at_) {
+    return {.kind = Step::Kind::kWait,
+            .until = phase_ == Phase::kInFlight ? call_deadline_ : retry_at_};
   }
-  Sent(now);
-  return {.kind = Step::Kind::kCall, .call = &call_, .until = until_};
+  OnSent(now);
+  return {.kind = Step::Kind::kCall, .call = &call_, .until = call_deadline_};
 }
 
 Step Write::Prepare(Micros now) {
   if (std::exchange(phase_, Phase::kPreparing) == Phase::kNew) {
-    began_ = now;
-    until_ = terms().Limit(now, terms().patience);
+    started_at_ = now;
+    call_deadline_ = timeouts().DeadlineAfter(now, timeouts().timeout);
     if (!is_fence_ && session_->NeedsFence(now)) {
       fence_ = std::make_unique<Write>(
-          session_, Request{.op = cairn::Op::kTxn, .value = api::EncodeTransaction({})}, terms());
+          session_, Request{.op = cairn::Op::kTxn, .value = api::EncodeTransaction({})},
+          timeouts());
       fence_->is_fence_ = true;
     }
   }
@@ -89,52 +92,54 @@ Step Write::Prepare(Micros now) {
       return step;
     }
     // The fence holds if it was decided, even as the request of an evicted session.
-    const api::Answer fenced = std::move(fence_->answer());
+    const api::Answer fence_answer = std::move(fence_->answer());
     fence_.reset();
-    const bool is_unknown = fenced.code == Code::kUnknownOutcome;
-    if (fenced.code != Code::kOk && !(is_unknown && fenced.slot > 0)) {
-      return Refuse(is_unknown ? Status::Unavailable(kNoAnswer) : fenced.status());
+    const bool is_unknown = fence_answer.code == Code::kUnknownOutcome;
+    if (fence_answer.code != Code::kOk && !(is_unknown && fence_answer.slot > 0)) {
+      return FailUnsent(is_unknown ? Status::Unavailable(kTimeoutMessage) : fence_answer.status());
     }
   }
-  (void)session_->Freshen(now);
+  (void)session_->RenewIfExpired(now);
   if (session_->NeedsHello()) {
     if (!hello_) {
-      hello_ = std::make_unique<Call>(api::Hello{}, terms());
+      hello_ = std::make_unique<Call>(api::Hello{}, timeouts());
     }
     if (const Step step = hello_->Next(now); !hello_->ended()) {
       return step;
     }
     const auto* welcome = std::get_if<api::Welcome>(&hello_->reply());
     if (welcome == nullptr) {
-      return Refuse(hello_->status().ok() ? Status::Unavailable(kNoAnswer) : hello_->status());
+      return FailUnsent(hello_->status().ok() ? Status::Unavailable(kTimeoutMessage)
+                                              : hello_->status());
     }
-    session_->Learn(welcome->decided);
+    session_->LowerBase(welcome->decided);
   }
   hello_.reset();
-  if (!Number(now)) {
-    const Micros look = now + std::clamp((now - began_) / 2, kShortestLook, kLongestLook);
-    return look < until_
-               ? Step{.kind = Step::Kind::kWait, .until = look}
-               : Refuse(Status::Unavailable("earlier writes of this client are still open"));
+  if (!AssignSequence(now)) {
+    const Micros poll_at =
+        now + std::clamp((now - started_at_) / 2, kMinPollInterval, kMaxPollInterval);
+    return poll_at < call_deadline_
+               ? Step{.kind = Step::Kind::kWait, .until = poll_at}
+               : FailUnsent(Status::Unavailable("earlier writes of this client are still open"));
   }
-  until_ = terms().Limit(now, terms().patience);
-  Sent(now);
-  return {.kind = Step::Kind::kCall, .call = &call_, .until = until_};
+  call_deadline_ = timeouts().DeadlineAfter(now, timeouts().timeout);
+  OnSent(now);
+  return {.kind = Step::Kind::kCall, .call = &call_, .until = call_deadline_};
 }
 
-Step Write::Refuse(const Status& why) {
-  answer_ = api::AnswerOf(why);
+Step Write::FailUnsent(const Status& reason) {
+  answer_ = api::AnswerFromStatus(reason);
   Finish();
   return {};
 }
 
-void Write::Take(api::ReplyBody reply) {
+void Write::OnReply(api::ReplyBody reply) {
   if (ended() || phase_ == Phase::kNew) {
     return;
   }
   if (phase_ == Phase::kPreparing) {
     if (Op* const first = fence_ ? static_cast<Op*>(fence_.get()) : hello_.get()) {
-      first->Take(std::move(reply));
+      first->OnReply(std::move(reply));
     }
     return;
   }
@@ -143,7 +148,7 @@ void Write::Take(api::ReplyBody reply) {
       answer != nullptr
           ? std::move(*answer)
           : api::Answer{Code::kUnknownOutcome, "the node gave an answer of another kind", 0, {}};
-  if (sent_.Settles(answer_)) {
+  if (transmissions_.RecordAnswer(answer_)) {
     Finish();
   } else {
     phase_ = Phase::kRefused;
@@ -158,20 +163,20 @@ void Write::Cancel() {
     return;
   }
   fence_.reset();
-  if (phase_ != Phase::kRefused && phase_ != Phase::kPausing) {
-    answer_.message = kNoAnswer;
-    answer_.message += sent_.Doubtful()
+  if (phase_ != Phase::kRefused && phase_ != Phase::kBackingOff) {
+    answer_.message = kTimeoutMessage;
+    answer_.message += transmissions_.IsInDoubt()
                            ? ": the write may be applied now or later; repeat it only if it has a "
                              "condition or if two copies do no harm"
                            : "";
   }
-  answer_.code = sent_.Unsettled();
+  answer_.code = transmissions_.TimeoutCode();
   answer_.slot = 0;  // No block has decided this outcome.
   Finish();
 }
 
 void Write::ExtendTimeout(Micros now) {
-  until_ = terms().Limit(now, terms().patience);
+  call_deadline_ = timeouts().DeadlineAfter(now, timeouts().timeout);
   if (fence_) {
     fence_->ExtendTimeout(now);
   }
@@ -179,7 +184,7 @@ void Write::ExtendTimeout(Micros now) {
 
 void Write::Finish() {
   if (request().client != 0) {
-    session_->End(request(), answer_, now_);
+    session_->EndRequest(request(), answer_, now_);
   }
   End(answer_.status());
 }

@@ -15,13 +15,13 @@ namespace cairn::ops {
 class Write final : public Op {
  public:
   /// Only the request's op, key and value must be set. The session must outlive the write.
-  Write(Session* session, Request request, const Terms& terms = {});
+  Write(Session* session, Request request, const Timeouts& timeouts = {});
   ~Write() override;
 
   /// May first send an empty transaction that fences an old session, and a Hello.
   [[nodiscard]] Step Next(Micros now) override;
   /// Accepts the reply to any transmission of the request.
-  void Take(api::ReplyBody reply) override;
+  void OnReply(api::ReplyBody reply) override;
   void Cancel() override;
   void ExtendTimeout(Micros now) override;
 
@@ -36,34 +36,34 @@ class Write final : public Op {
   // A driver with several transmissions in flight replaces Next by AssignSequence, then StampBase,
   // call() and OnSent for each transmission and OnReply for each reply, until ended() or Cancel.
   /// Returns true if the request is numbered. If not, retry when another write has ended.
-  [[nodiscard]] bool Number(Micros now);
+  [[nodiscard]] bool AssignSequence(Micros now);
   /// Calls Session::StampBase unless the write is in doubt.
-  void Stamp(Slot decided);
+  void StampBase(Slot decided);
   [[nodiscard]] const api::CallBody& call() const { return call_; }
-  void Sent(Micros now);
-  [[nodiscard]] const api::Transmissions& transmissions() const { return sent_; }
+  void OnSent(Micros now);
+  [[nodiscard]] const api::Transmissions& transmissions() const { return transmissions_; }
 
  private:
-  enum class Phase : std::uint8_t { kNew, kPreparing, kOpen, kRefused, kPausing };
+  enum class Phase : std::uint8_t { kNew, kPreparing, kInFlight, kRefused, kBackingOff };
 
   [[nodiscard]] Step Prepare(Micros now);
   /// Ends the write before its first transmission.
-  Step Refuse(const Status& why);
+  Step FailUnsent(const Status& reason);
   void Finish();
 
   Session* session_;
   api::CallBody call_;
   api::Answer answer_;
-  api::Transmissions sent_{true};
+  api::Transmissions transmissions_{true};
   std::unique_ptr<Call> hello_;
   std::unique_ptr<Write> fence_;
   bool is_fence_ = false;
   Phase phase_ = Phase::kNew;
-  Micros began_ = 0;
+  Micros started_at_ = 0;
   Micros now_ = 0;
   Micros sent_at_ = 0;
-  Micros until_ = 0;
-  Micros again_ = 0;
+  Micros call_deadline_ = 0;
+  Micros retry_at_ = 0;
 };
 
 }  // namespace cairn::ops

@@ -17,7 +17,7 @@ void WriteMember(const Member& member, Writer* to) {
   const MemberAddress& address = member.address;
   Writer w;
   w.U32(member.id).U8(static_cast<std::uint8_t>(member.role)).U64(member.incarnation);
-  w.U64(member.admitted).Raw(ViewOf(address.key)).String(address.host);
+  w.U64(member.added_slot).Raw(ViewOf(address.key)).String(address.host);
   w.U16(address.client_port).U16(address.peer_port).U16(address.http_port).U16(address.etcd_port);
   to->String(w.bytes());
 }
@@ -29,7 +29,7 @@ std::optional<Member> ReadMember(Reader* from) {
   member.id = r.U32();
   member.role = static_cast<MemberRole>(r.U8());
   member.incarnation = r.U64();
-  member.admitted = r.U64();
+  member.added_slot = r.U64();
   MemberAddress& address = member.address;
   address.key = r.Digest().bytes;
   address.host = r.String();
@@ -43,52 +43,52 @@ std::optional<Member> ReadMember(Reader* from) {
   return is_valid ? std::optional(std::move(member)) : std::nullopt;
 }
 
-void WriteMemberList(const std::vector<Member>& all, Writer* to) {
-  to->U8(static_cast<std::uint8_t>(all.size()));
-  for (const Member& member : all) {
+void WriteMemberList(const std::vector<Member>& entries, Writer* to) {
+  to->U8(static_cast<std::uint8_t>(entries.size()));
+  for (const Member& member : entries) {
     WriteMember(member, to);
   }
 }
 
-bool ReadMemberList(Reader* from, std::vector<Member>* all) {
+bool ReadMemberList(Reader* from, std::vector<Member>* entries) {
   for (unsigned left = from->U8(); left > 0; --left) {
     std::optional<Member> member = ReadMember(from);
-    if (!member || (!all->empty() && member->id <= all->back().id)) {
+    if (!member || (!entries->empty() && member->id <= entries->back().id)) {
       return false;
     }
-    all->push_back(*std::move(member));
+    entries->push_back(*std::move(member));
   }
   return from->ok();
 }
 
 /// Counts the (node, incarnation) pairs that vote in exactly one of the two tables.
-std::size_t CountOtherVoters(const Members& one, const Members& other) {
+std::size_t CountChangedVoters(const Members& left, const Members& right) {
   const auto only_in = [](const Members& here, const Members& there) {
-    return static_cast<std::size_t>(std::ranges::count_if(here.all, [&](const Member& member) {
-      return member.votes() && !there.Votes(member.id, member.incarnation);
+    return static_cast<std::size_t>(std::ranges::count_if(here.entries, [&](const Member& member) {
+      return member.is_voter() && !there.IsVoter(member.id, member.incarnation);
     }));
   };
-  return only_in(one, other) + only_in(other, one);
+  return only_in(left, right) + only_in(right, left);
 }
 
-Status NameIncarnations(const Request& request, Members* members) {
-  const std::optional<Incarnations> named = DecodeIncarnations(request.value);
-  const auto is_sound = [](const auto& life) {
-    return life.first != 0 && life.first <= kMaxNodes && life.second != 0;
+Status ApplyIncarnations(const Request& request, Members* members) {
+  const std::optional<Incarnations> decoded = DecodeIncarnations(request.value);
+  const auto is_valid = [](const auto& entry) {
+    return entry.first != 0 && entry.first <= kMaxNodes && entry.second != 0;
   };
-  if (!named || !std::ranges::all_of(*named, is_sound)) {
+  if (!decoded || !std::ranges::all_of(*decoded, is_valid)) {
     return Status::Integrity("a list of incarnations is malformed");
   }
-  if (members->changed == 0 && request.op != Op::kReadmit) {
-    Incarnations all = *named;
-    all.merge(members->incarnations());
-    *members = VotersOf(all);
+  if (members->changed_slot == 0 && request.op != Op::kReadmit) {
+    Incarnations merged = *decoded;
+    merged.merge(members->incarnations());
+    *members = MembersFromIncarnations(merged);
     return Status::Ok();
   }
-  for (Member& member : members->all) {
-    const auto life = named->find(member.id);
-    if (member.votes() && life != named->end()) {
-      member.incarnation = life->second;
+  for (Member& member : members->entries) {
+    const auto entry = decoded->find(member.id);
+    if (member.is_voter() && entry != decoded->end()) {
+      member.incarnation = entry->second;
     }
   }
   return Status::Ok();
@@ -96,48 +96,52 @@ Status NameIncarnations(const Request& request, Members* members) {
 
 /// `earlier` holds the requests that precede the record in its block.
 Status CheckTable(const Members& before, const Members& after, std::span<const Request> earlier) {
-  const auto is_sound = [&](const Member& member) {
-    return member.votes() == (member.incarnation != 0) && member.admitted <= after.changed;
+  const auto is_valid = [&](const Member& member) {
+    return member.is_voter() == (member.incarnation != 0) &&
+           member.added_slot <= after.changed_slot;
   };
-  if (after.CountVoters() == 0 || !std::ranges::all_of(after.all, is_sound)) {
+  if (after.CountVoters() == 0 || !std::ranges::all_of(after.entries, is_valid)) {
     return Status::Integrity("a table of members has no voter, or an entry that can't be");
   }
-  const auto opens_gate = [](const Request& request) {
-    return VersionOf(request).value_or(0) >= kFourthVersion;
+  const auto enables_members = [](const Request& request) {
+    return ParseVersionRequest(request).value_or(0) >= kFourthVersion;
   };
-  return before.changed != 0 || std::ranges::any_of(earlier, opens_gate)
+  return before.changed_slot != 0 || std::ranges::any_of(earlier, enables_members)
              ? Status::Ok()
              : Status::Integrity("the first table of members does not follow its cluster version");
 }
 
-Status CheckStep(const Members& before, const Members& after, Slot previous) {
-  if (previous != before.changed) {
+Status CheckTransition(const Members& before, const Members& after, Slot previous) {
+  if (previous != before.changed_slot) {
     return Status::Integrity("a table of members follows the one at slot " +
                              std::to_string(previous) + ", and the last one is at slot " +
-                             std::to_string(before.changed));
+                             std::to_string(before.changed_slot));
   }
-  return CountOtherVoters(before, after) <= (before.changed == 0 || before.open ? 0U : 1U)
+  return CountChangedVoters(before, after) <=
+                 (before.changed_slot == 0 || before.change_pending ? 0U : 1U)
              ? Status::Ok()
              : Status::Integrity("a table of members changes more than one voter at a time");
 }
 
 /// Filling in an unknown address or key does not count as a replacement.
-bool ReplacesAddressOrKey(const MemberAddress& was, const MemberAddress& is) {
-  const bool has_moved =
-      was.host != is.host || was.client_port != is.client_port || was.peer_port != is.peer_port;
-  return (!was.host.empty() && has_moved) || (was.key != LinkKey{} && was.key != is.key);
+bool ReplacesAddressOrKey(const MemberAddress& before, const MemberAddress& after) {
+  const bool has_moved = before.host != after.host || before.client_port != after.client_port ||
+                         before.peer_port != after.peer_port;
+  return (!before.host.empty() && has_moved) ||
+         (before.key != LinkKey{} && before.key != after.key);
 }
 
 std::vector<FormerMember> FormerAfter(const Members& before, const Members& after) {
   std::vector<FormerMember> former = before.former;
-  for (const Member& member : before.all) {
-    const Member* const now = after.Find(member.id);
-    if (now == nullptr || ReplacesAddressOrKey(member.address, now->address)) {
-      former.push_back({member, after.changed, now == nullptr});
+  for (const Member& member : before.entries) {
+    const Member* const current = after.Find(member.id);
+    if (current == nullptr || ReplacesAddressOrKey(member.address, current->address)) {
+      former.push_back({member, after.changed_slot, current == nullptr});
     }
   }
   while (former.size() > kMaxFormerMembers) {
-    const bool is_leaving = after.open && former.front().until == after.voters_changed;
+    const bool is_leaving =
+        after.change_pending && former.front().end_slot == after.voters_changed_slot;
     former.erase(former.begin() + (is_leaving ? 1 : 0));
   }
   return former;
@@ -153,147 +157,150 @@ const FormerMember* LastRemoval(const std::vector<FormerMember>& former, const M
 
 }  // namespace
 
-std::string_view NameOfRole(MemberRole role) {
+std::string_view MemberRoleName(MemberRole role) {
   return role == MemberRole::kVoter     ? "voter"
          : role == MemberRole::kLearner ? "learner"
                                         : "joining";
 }
 
 const Member* Members::Find(NodeId id) const {
-  const auto found = std::ranges::find(all, id, &Member::id);
-  return found == all.end() ? nullptr : &*found;
+  const auto found = std::ranges::find(entries, id, &Member::id);
+  return found == entries.end() ? nullptr : &*found;
 }
 
 bool Members::HasVoter(NodeId id) const {
   const Member* const member = Find(id);
-  return member != nullptr && member->votes();
+  return member != nullptr && member->is_voter();
 }
 
-bool Members::Votes(NodeId id, Incarnation life) const {
+bool Members::IsVoter(NodeId id, Incarnation incarnation) const {
   const Member* const member = Find(id);
-  return member != nullptr && member->VotesAs(life);
+  return member != nullptr && member->VotesAs(incarnation);
 }
 
 std::size_t Members::CountVoters() const {
-  return static_cast<std::size_t>(std::ranges::count_if(all, &Member::votes));
+  return static_cast<std::size_t>(std::ranges::count_if(entries, &Member::is_voter));
 }
 
 Incarnations Members::incarnations() const {
-  Incarnations lives;
-  for (const Member& member : all) {
-    if (member.votes() && member.incarnation != 0) {
-      lives[member.id] = member.incarnation;
+  Incarnations by_node;
+  for (const Member& member : entries) {
+    if (member.is_voter() && member.incarnation != 0) {
+      by_node[member.id] = member.incarnation;
     }
   }
-  return lives;
+  return by_node;
 }
 
-const FormerMember* Members::Leaving() const {
+const FormerMember* Members::LeavingVoter() const {
   const auto is_leaving = [this](const FormerMember& each) {
-    return each.until == voters_changed && each.member.votes();
+    return each.end_slot == voters_changed_slot && each.member.is_voter();
   };
-  return open ? LastRemoval(former, is_leaving) : nullptr;
+  return change_pending ? LastRemoval(former, is_leaving) : nullptr;
 }
 
-const FormerMember* Members::RemovalOf(NodeId id, Incarnation life) const {
-  const auto is_it = [&](const FormerMember& each) {
-    return each.member.id == id && each.member.votes() && each.member.incarnation == life;
+const FormerMember* Members::FindRemoval(NodeId id, Incarnation incarnation) const {
+  const auto matches = [&](const FormerMember& each) {
+    return each.member.id == id && each.member.is_voter() && each.member.incarnation == incarnation;
   };
-  const FormerMember* const removal = LastRemoval(former, is_it);
-  return removal != nullptr && !Votes(id, life) ? removal : nullptr;
+  const FormerMember* const removal = LastRemoval(former, matches);
+  return removal != nullptr && !IsVoter(id, incarnation) ? removal : nullptr;
 }
 
-const FormerMember* Members::RemovalOf(NodeId id) const {
-  const auto is_it = [id](const FormerMember& each) { return each.member.id == id; };
-  return Find(id) == nullptr ? LastRemoval(former, is_it) : nullptr;
+const FormerMember* Members::FindRemoval(NodeId id) const {
+  const auto matches = [id](const FormerMember& each) { return each.member.id == id; };
+  return Find(id) == nullptr ? LastRemoval(former, matches) : nullptr;
 }
 
-bool Members::IsRetired(const LinkKey& key) const {
-  const auto has_it = [&key](const Member& member) { return member.address.key == key; };
-  const FormerMember* const leaving = Leaving();
-  return key != LinkKey{} && std::ranges::any_of(former, has_it, &FormerMember::member) &&
-         std::ranges::none_of(all, has_it) && (leaving == nullptr || !has_it(leaving->member));
+bool Members::IsRetiredKey(const LinkKey& key) const {
+  const auto has_key = [&key](const Member& member) { return member.address.key == key; };
+  const FormerMember* const leaving = LeavingVoter();
+  return key != LinkKey{} && std::ranges::any_of(former, has_key, &FormerMember::member) &&
+         std::ranges::none_of(entries, has_key) &&
+         (leaving == nullptr || !has_key(leaving->member));
 }
 
-bool Members::IsUntouched(NodeId id) const {
+bool Members::HasOriginalEntry(NodeId id) const {
   const Member* const member = Find(id);
-  const auto is_it = [id](const FormerMember& each) { return each.member.id == id; };
+  const auto matches = [id](const FormerMember& each) { return each.member.id == id; };
   // A full list may have dropped the change.
-  return member != nullptr && member->admitted == 0 && former.size() < kMaxFormerMembers &&
-         std::ranges::none_of(former, is_it);
+  return member != nullptr && member->added_slot == 0 && former.size() < kMaxFormerMembers &&
+         std::ranges::none_of(former, matches);
 }
 
-Members Founders(const std::vector<NodeId>& nodes) {
+Members InitialMembers(const std::vector<NodeId>& nodes) {
   Incarnations any;
   for (const NodeId node : nodes) {
     any[node] = 0;
   }
-  return VotersOf(any);
+  return MembersFromIncarnations(any);
 }
 
-Members VotersOf(const Incarnations& incarnations) {
+Members MembersFromIncarnations(const Incarnations& incarnations) {
   Members members;
   for (const auto& [node, incarnation] : incarnations) {
-    members.all.push_back({.id = node, .incarnation = incarnation});
+    members.entries.push_back({.id = node, .incarnation = incarnation});
   }
   return members;
 }
 
-Request MembersRequest(const MembersRecord& record, const Author& author) {
+Request MakeMembersRequest(const MembersRecord& record, const Author& author) {
   Writer w;
   w.U8(kMembersFormat).U64(record.previous);
-  WriteMemberList(record.all, &w);
+  WriteMemberList(record.entries, &w);
   return {.op = Op::kMembers, .value = w.Take(), .author = author};
 }
 
-std::optional<MembersRecord> MembersOf(const Request& request) {
+std::optional<MembersRecord> ParseMembersRequest(const Request& request) {
   Reader r(request.value);
   if (request.op != Op::kMembers || request.client != 0 || r.U8() != kMembersFormat) {
     return std::nullopt;
   }
   MembersRecord record{.previous = r.U64()};
-  return ReadMemberList(&r, &record.all) && r.AtEnd() ? std::optional(std::move(record))
-                                                      : std::nullopt;
+  return ReadMemberList(&r, &record.entries) && r.AtEnd() ? std::optional(std::move(record))
+                                                          : std::nullopt;
 }
 
-bool NamesMembers(const Request& request) {
+bool ChangesMembers(const Request& request) {
   return request.client == 0 && (request.op == Op::kMembers || NamesIncarnations(request));
 }
 
-bool NamesMembers(const Block& block) {
+bool ChangesMembers(const Block& block) {
   return std::ranges::any_of(block.requests,
-                             [](const Request& request) { return NamesMembers(request); });
+                             [](const Request& request) { return ChangesMembers(request); });
 }
 
-Status ApplyToMembers(const Block& block, std::size_t place, Members* members) {
-  const Request& request = block.requests[place];
+Status ApplyToMembers(const Block& block, std::size_t index, Members* members) {
+  const Request& request = block.requests[index];
   if (request.op != Op::kMembers) {
-    return NameIncarnations(request, members);
+    return ApplyIncarnations(request, members);
   }
-  std::optional<MembersRecord> record = MembersOf(request);
+  std::optional<MembersRecord> record = ParseMembersRequest(request);
   if (!record) {
     return Status::Integrity("a table of members is malformed");
   }
-  const std::span<const Request> earlier = std::span(block.requests).first(place);
+  const std::span<const Request> earlier = std::span(block.requests).first(index);
   const bool recovers = std::ranges::any_of(
       earlier, [](const Request& each) { return each.client == 0 && each.op == Op::kRecover; });
-  Members after{.all = std::move(record->all), .changed = block.slot()};
+  Members after{.entries = std::move(record->entries), .changed_slot = block.slot()};
   CAIRN_RETURN_IF_ERROR(CheckTable(*members, after, earlier));
   if (!recovers) {
-    CAIRN_RETURN_IF_ERROR(CheckStep(*members, after, record->previous));
+    CAIRN_RETURN_IF_ERROR(CheckTransition(*members, after, record->previous));
   }
-  const bool other_voters = CountOtherVoters(*members, after) > 0;
-  after.voters_changed = other_voters ? block.slot() : members->voters_changed;
-  after.open = !recovers && (other_voters || (members->open && after.all != members->all));
+  const bool voters_differ = CountChangedVoters(*members, after) > 0;
+  after.voters_changed_slot = voters_differ ? block.slot() : members->voters_changed_slot;
+  after.change_pending =
+      !recovers &&
+      (voters_differ || (members->change_pending && after.entries != members->entries));
   after.former = FormerAfter(*members, after);
   *members = std::move(after);
   return Status::Ok();
 }
 
 Members MembersAfter(Members before, const Block& block) {
-  for (std::size_t place = 0; place < block.requests.size(); ++place) {
-    if (NamesMembers(block.requests[place])) {
-      static_cast<void>(ApplyToMembers(block, place, &before));
+  for (std::size_t index = 0; index < block.requests.size(); ++index) {
+    if (ChangesMembers(block.requests[index])) {
+      static_cast<void>(ApplyToMembers(block, index, &before));
     }
   }
   return before;
@@ -301,12 +308,15 @@ Members MembersAfter(Members before, const Block& block) {
 
 std::string EncodeMembers(const Members& members) {
   Writer w;
-  w.U8(kMembersFormat).U64(members.changed).U64(members.voters_changed).U8(members.open ? 1 : 0);
-  WriteMemberList(members.all, &w);
+  w.U8(kMembersFormat)
+      .U64(members.changed_slot)
+      .U64(members.voters_changed_slot)
+      .U8(members.change_pending ? 1 : 0);
+  WriteMemberList(members.entries, &w);
   w.U8(static_cast<std::uint8_t>(members.former.size()));
   for (const FormerMember& former : members.former) {
     WriteMember(former.member, &w);
-    w.U64(former.until).U8(former.removed ? 1 : 0);
+    w.U64(former.end_slot).U8(former.removed ? 1 : 0);
   }
   return w.Take();
 }
@@ -315,10 +325,10 @@ std::optional<Members> DecodeMembers(std::string_view bytes) {
   Reader r(bytes);
   const bool is_known = r.U8() == kMembersFormat;
   Members members;
-  members.changed = r.U64();
-  members.voters_changed = r.U64();
-  members.open = r.U8() != 0;
-  if (!is_known || !ReadMemberList(&r, &members.all)) {
+  members.changed_slot = r.U64();
+  members.voters_changed_slot = r.U64();
+  members.change_pending = r.U8() != 0;
+  if (!is_known || !ReadMemberList(&r, &members.entries)) {
     return std::nullopt;
   }
   for (unsigned left = r.U8(); left > 0; --left) {

@@ -40,7 +40,7 @@ enum class MemberRole : std::uint8_t {
   kJoining = 3,  ///< A learner that the leader promotes to voter once it has caught up.
 };
 /// Returns "voter", "learner" or "joining".
-[[nodiscard]] std::string_view NameOfRole(MemberRole role);
+[[nodiscard]] std::string_view MemberRoleName(MemberRole role);
 
 /// The public key of a node's links; all zeros if the node has none.
 using LinkKey = std::array<std::uint8_t, 32>;
@@ -61,13 +61,13 @@ struct Member {
   MemberRole role = MemberRole::kVoter;
   /// Set for voters only. Before block 1 it is 0, which matches any incarnation.
   Incarnation incarnation = 0;
-  Slot admitted = 0;  ///< The slot that added the member; 0 if it is in the first table.
+  Slot added_slot = 0;  ///< The slot that added the member; 0 if it is in the first table.
   MemberAddress address = {};
 
-  [[nodiscard]] bool votes() const { return role == MemberRole::kVoter; }
+  [[nodiscard]] bool is_voter() const { return role == MemberRole::kVoter; }
   /// Returns true if the member is a voter with the given incarnation.
-  [[nodiscard]] bool VotesAs(Incarnation life) const {
-    return votes() && (incarnation == 0 || incarnation == life);
+  [[nodiscard]] bool VotesAs(Incarnation node_incarnation) const {
+    return is_voter() && (incarnation == 0 || incarnation == node_incarnation);
   }
 
   friend bool operator==(const Member&, const Member&) = default;
@@ -76,17 +76,17 @@ struct Member {
 /// A member's entry as it was before a record removed it or replaced its address or key.
 struct FormerMember {
   Member member = {};
-  Slot until = 0;        ///< The slot of the record that ended the entry.
+  Slot end_slot = 0;     ///< The slot of the record that ended the entry.
   bool removed = false;  ///< False if only the address or the key was replaced.
 
   friend bool operator==(const FormerMember&, const FormerMember&) = default;
 };
 
 struct Members {
-  std::vector<Member> all = {};           ///< Ascending by id.
-  Slot changed = 0;                       ///< The slot of the last kMembers; 0 if none.
-  Slot voters_changed = 0;                ///< The slot of the last change of voters; 0 if none.
-  bool open = false;                      ///< The last change of voters is not complete.
+  std::vector<Member> entries = {};       ///< Ascending by id.
+  Slot changed_slot = 0;                  ///< The slot of the last kMembers; 0 if none.
+  Slot voters_changed_slot = 0;           ///< The slot of the last change of voters; 0 if none.
+  bool change_pending = false;            ///< The last change of voters is not complete.
   std::vector<FormerMember> former = {};  ///< The last kMaxFormerMembers, oldest first.
 
   /// Returns null if there is no such member.
@@ -94,45 +94,45 @@ struct Members {
   /// Returns true if the node is a voter, whatever its incarnation.
   [[nodiscard]] bool HasVoter(NodeId id) const;
   /// Returns true if the node is a voter with the given incarnation.
-  [[nodiscard]] bool Votes(NodeId id, Incarnation life) const;
+  [[nodiscard]] bool IsVoter(NodeId id, Incarnation incarnation) const;
   [[nodiscard]] std::size_t CountVoters() const;
   /// Returns the voters' incarnations; empty before block 1.
   [[nodiscard]] Incarnations incarnations() const;
   /// Returns the voter that the pending change removes, or null. Its messages are still accepted.
-  [[nodiscard]] const FormerMember* Leaving() const;
+  [[nodiscard]] const FormerMember* LeavingVoter() const;
   /// Returns the removal of this incarnation of a voter, even if the id was reused, or null.
-  [[nodiscard]] const FormerMember* RemovalOf(NodeId id, Incarnation life) const;
+  [[nodiscard]] const FormerMember* FindRemoval(NodeId id, Incarnation incarnation) const;
   /// Returns the last removal of the node, or null if none is known or the id was reused.
-  [[nodiscard]] const FormerMember* RemovalOf(NodeId id) const;
+  [[nodiscard]] const FormerMember* FindRemoval(NodeId id) const;
   /// Returns true if a former member had the key, and no member or leaving voter has it.
-  [[nodiscard]] bool IsRetired(const LinkKey& key) const;
+  [[nodiscard]] bool IsRetiredKey(const LinkKey& key) const;
   /// Returns true if the node is known to have kept its address and key since the first table.
-  [[nodiscard]] bool IsUntouched(NodeId id) const;
+  [[nodiscard]] bool HasOriginalEntry(NodeId id) const;
 
   friend bool operator==(const Members&, const Members&) = default;
 };
 
 /// Returns the table before block 1, in which the genesis nodes vote with any incarnation.
-[[nodiscard]] Members Founders(const std::vector<NodeId>& nodes);
+[[nodiscard]] Members InitialMembers(const std::vector<NodeId>& nodes);
 /// Returns a table of voters without addresses, as used below cluster version 4.
-[[nodiscard]] Members VotersOf(const Incarnations& incarnations);
+[[nodiscard]] Members MembersFromIncarnations(const Incarnations& incarnations);
 
 /// The value of a kMembers request.
 struct MembersRecord {
   Slot previous = 0;  ///< Members::changed_slot of the previous table.
-  std::vector<Member> all = {};
+  std::vector<Member> entries = {};
 };
 /// Requires: the ids ascend, and no host is longer than kMaxHostBytes.
-[[nodiscard]] Request MembersRequest(const MembersRecord& record, const Author& author = {});
+[[nodiscard]] Request MakeMembersRequest(const MembersRecord& record, const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kMembers.
-[[nodiscard]] std::optional<MembersRecord> MembersOf(const Request& request);
+[[nodiscard]] std::optional<MembersRecord> ParseMembersRequest(const Request& request);
 
 /// Returns true for a kForm, kReadmit, kRecover or kMembers request from the cluster itself.
-[[nodiscard]] bool NamesMembers(const Request& request);
-[[nodiscard]] bool NamesMembers(const Block& block);
+[[nodiscard]] bool ChangesMembers(const Request& request);
+[[nodiscard]] bool ChangesMembers(const Block& block);
 /// Applies the block's request at `index`, which must satisfy ChangesMembers. Returns kIntegrity
 /// and leaves the table unchanged if the request is invalid.
-Status ApplyToMembers(const Block& block, std::size_t place, Members* members);
+Status ApplyToMembers(const Block& block, std::size_t index, Members* members);
 /// Returns the table after the block. Invalid requests are ignored.
 [[nodiscard]] Members MembersAfter(Members before, const Block& block);
 

@@ -6,23 +6,23 @@
 
 namespace cairn {
 
-std::string Printable(std::string_view bytes, std::size_t most) {
-  std::string shown(bytes.substr(0, most));
+std::string Printable(std::string_view bytes, std::size_t max_bytes) {
+  std::string shown(bytes.substr(0, max_bytes));
   for (std::size_t i = 0; i < shown.size(); ++i) {
     const auto octet = static_cast<unsigned char>(shown[i]);
-    const bool second_block =
+    const bool is_c1_control =
         octet == 0xc2 && (i + 1 == shown.size() || static_cast<unsigned char>(shown[i + 1]) < 0xa0);
-    if (octet < 0x20 || octet == 0x7f || second_block) {
+    if (octet < 0x20 || octet == 0x7f || is_c1_control) {
       shown[i] = '?';
     }
-    if (second_block && i + 1 < shown.size()) {
+    if (is_c1_control && i + 1 < shown.size()) {
       shown[++i] = '?';
     }
   }
   return shown;
 }
 
-std::string HexOf(std::string_view bytes) {
+std::string HexEncode(std::string_view bytes) {
   std::string digits(2 * bytes.size(), '\0');
   sodium_bin2hex(digits.data(), digits.size() + 1,
                  reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());

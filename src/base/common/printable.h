@@ -8,10 +8,10 @@ namespace cairn {
 
 /// Returns the first `max_bytes` bytes, with '?' for each byte of a control character. This
 /// includes the C1 controls U+0080 to U+009F.
-[[nodiscard]] std::string Printable(std::string_view bytes, std::size_t most = 64);
+[[nodiscard]] std::string Printable(std::string_view bytes, std::size_t max_bytes = 64);
 
 /// Returns two lower-case hexadecimal digits for each byte.
-[[nodiscard]] std::string HexOf(std::string_view bytes);
+[[nodiscard]] std::string HexEncode(std::string_view bytes);
 
 inline constexpr char kHiddenSecret[] = "(hidden, because it looks like a secret)";
 inline constexpr char kMisplacedSecret[] =

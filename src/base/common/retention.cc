@@ -11,7 +11,7 @@ constexpr unsigned kUntilCompactedFlag = 1;
 constexpr unsigned kDropHashesFlag = 2;
 
 /// Returns a reader after the format byte, or nullopt if the op, client or format is wrong.
-std::optional<Reader> FieldsOfRecord(const Request& request, Op op) {
+std::optional<Reader> OpenRetentionRecord(const Request& request, Op op) {
   Reader r(request.value);
   return request.op == op && request.client == 0 && r.U8() == kRetentionFormat ? std::optional(r)
                                                                                : std::nullopt;
@@ -30,7 +30,7 @@ Status CheckPolicy(const RetentionPolicy& policy) {
              : Status::Usage("a policy is all, compacted, or a period such as 30d");
 }
 
-std::string NameOfPolicy(const RetentionPolicy& policy) {
+std::string FormatRetentionPolicy(const RetentionPolicy& policy) {
   if (policy.kind != RetentionPolicy::Kind::kPeriod) {
     return policy.kind == RetentionPolicy::Kind::kAll ? "all" : "compacted";
   }
@@ -64,14 +64,14 @@ std::optional<RetentionPolicy> ReadPolicy(Reader* reader) {
   return reader->ok() && known && CheckPolicy(policy).ok() ? std::optional(policy) : std::nullopt;
 }
 
-Request RetainRequest(const RetentionPolicy& policy, const Author& author) {
+Request MakeRetainRequest(const RetentionPolicy& policy, const Author& author) {
   Writer w;
   WritePolicy(policy, &w.U8(kRetentionFormat));
   return {.op = Op::kRetain, .value = w.Take(), .author = author};
 }
 
-std::optional<RetentionPolicy> RetainOf(const Request& request) {
-  std::optional<Reader> r = FieldsOfRecord(request, Op::kRetain);
+std::optional<RetentionPolicy> ParseRetainRequest(const Request& request) {
+  std::optional<Reader> r = OpenRetentionRecord(request, Op::kRetain);
   if (!r) {
     return std::nullopt;
   }
@@ -79,30 +79,30 @@ std::optional<RetentionPolicy> RetainOf(const Request& request) {
   return r->AtEnd() ? policy : std::nullopt;
 }
 
-Request CheckpointRequest(const CheckpointRecord& record, const Author& author) {
+Request MakeCheckpointRequest(const CheckpointRecord& record, const Author& author) {
   Writer w;
-  w.U8(kRetentionFormat).U8(record.ordered ? 1 : 0);
+  w.U8(kRetentionFormat).U8(record.forced ? 1 : 0);
   return {.op = Op::kCheckpoint, .value = w.Take(), .author = author};
 }
 
-std::optional<CheckpointRecord> CheckpointOf(const Request& request) {
-  std::optional<Reader> r = FieldsOfRecord(request, Op::kCheckpoint);
+std::optional<CheckpointRecord> ParseCheckpointRequest(const Request& request) {
+  std::optional<Reader> r = OpenRetentionRecord(request, Op::kCheckpoint);
   if (!r) {
     return std::nullopt;
   }
-  const std::uint8_t ordered = r->U8();
-  return r->AtEnd() && ordered <= 1 ? std::optional(CheckpointRecord{ordered == 1}) : std::nullopt;
+  const std::uint8_t forced = r->U8();
+  return r->AtEnd() && forced <= 1 ? std::optional(CheckpointRecord{forced == 1}) : std::nullopt;
 }
 
-Request PruneRequest(const PruneRecord& record, const Author& author) {
+Request MakePruneRequest(const PruneRecord& record, const Author& author) {
   Writer w;
   w.U8(kRetentionFormat).U64(record.slot).Digest(record.digest).U64(record.revision);
   w.U8(record.imported ? 1 : 0);
   return {.op = Op::kPrune, .value = w.Take(), .author = author};
 }
 
-std::optional<PruneRecord> PruneOf(const Request& request) {
-  std::optional<Reader> r = FieldsOfRecord(request, Op::kPrune);
+std::optional<PruneRecord> ParsePruneRequest(const Request& request) {
+  std::optional<Reader> r = OpenRetentionRecord(request, Op::kPrune);
   if (!r) {
     return std::nullopt;
   }

@@ -35,27 +35,27 @@ struct RetentionPolicy {
 /// Returns kUsage if the kind is unknown or `seconds` is invalid for it.
 [[nodiscard]] Status CheckPolicy(const RetentionPolicy& policy);
 /// Formats the policy as a user types it ("all", "compacted", "90s", "30d"), without drop_hashes.
-[[nodiscard]] std::string NameOfPolicy(const RetentionPolicy& policy);
+[[nodiscard]] std::string FormatRetentionPolicy(const RetentionPolicy& policy);
 /// Writes the fields of kRetain that follow its first byte.
 void WritePolicy(const RetentionPolicy& policy, Writer* writer);
 /// Reads what WritePolicy wrote. Returns nullopt if the policy is invalid.
 [[nodiscard]] std::optional<RetentionPolicy> ReadPolicy(Reader* reader);
 
 /// Requires: CheckPolicy accepts the policy.
-[[nodiscard]] Request RetainRequest(const RetentionPolicy& policy, const Author& author = {});
+[[nodiscard]] Request MakeRetainRequest(const RetentionPolicy& policy, const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kRetain.
-[[nodiscard]] std::optional<RetentionPolicy> RetainOf(const Request& request);
+[[nodiscard]] std::optional<RetentionPolicy> ParseRetainRequest(const Request& request);
 
 /// Makes every node take a checkpoint after this record's block, which holds no other request.
 struct CheckpointRecord {
-  bool ordered = false;  ///< An admin asked to prune the earlier blocks, regardless of the policy.
+  bool forced = false;  ///< An admin asked to prune the earlier blocks, regardless of the policy.
 
   friend bool operator==(const CheckpointRecord&, const CheckpointRecord&) = default;
 };
-[[nodiscard]] Request CheckpointRequest(const CheckpointRecord& record = {},
-                                        const Author& author = {});
+[[nodiscard]] Request MakeCheckpointRequest(const CheckpointRecord& record = {},
+                                            const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kCheckpoint.
-[[nodiscard]] std::optional<CheckpointRecord> CheckpointOf(const Request& request);
+[[nodiscard]] std::optional<CheckpointRecord> ParseCheckpointRequest(const Request& request);
 
 /// A quorum has this checkpoint, so each node may drop the blocks below it.
 struct PruneRecord {
@@ -66,12 +66,12 @@ struct PruneRecord {
 
   friend bool operator==(const PruneRecord&, const PruneRecord&) = default;
 };
-[[nodiscard]] Request PruneRequest(const PruneRecord& record, const Author& author = {});
+[[nodiscard]] Request MakePruneRequest(const PruneRecord& record, const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kPrune. Even a well-formed record may have
 /// no effect (core/kv/retention.h).
-[[nodiscard]] std::optional<PruneRecord> PruneOf(const Request& request);
+[[nodiscard]] std::optional<PruneRecord> ParsePruneRequest(const Request& request);
 
-[[nodiscard]] constexpr bool IsOfRetention(Op op) {
+[[nodiscard]] constexpr bool IsRetentionOp(Op op) {
   return op == Op::kRetain || op == Op::kCheckpoint || op == Op::kPrune;
 }
 

@@ -5,7 +5,9 @@
 
 namespace cairn {
 
-std::string FormatIncarnation(Incarnation incarnation) { return HexOf(OrderedU64(incarnation)); }
+std::string FormatIncarnation(Incarnation incarnation) {
+  return HexEncode(OrderedU64(incarnation));
+}
 
 std::string EncodeIncarnations(const Incarnations& incarnations) {
   Writer w;

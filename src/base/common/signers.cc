@@ -15,7 +15,7 @@ constexpr std::uint8_t kRecoveryFlag = 1;
 constexpr std::uint32_t kEntryBytes = 4 + 8 + 32;
 
 // The y coordinates, little-endian. The top bit is the sign of x, so each entry covers two keys.
-constexpr std::array<std::string_view, 7> kSmallOrder = {
+constexpr std::array<std::string_view, 7> kSmallOrderPoints = {
     "0000000000000000000000000000000000000000000000000000000000000000",
     "0100000000000000000000000000000000000000000000000000000000000000",
     "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
@@ -39,7 +39,7 @@ Status CheckKeys(const Signers& signers) {
   return Status::Ok();
 }
 
-Request IdentifyRequestOf(const SignerList& list) {
+Request MakeSignerListRequest(const SignerList& list) {
   Request request;
   request.op = Op::kIdentify;
   request.value = EncodeSigners(list);
@@ -51,7 +51,7 @@ Request IdentifyRequestOf(const SignerList& list) {
 bool SignerKey::IsWeak() const {
   Hash y{bytes};
   y.bytes.back() &= 0x7f;
-  return std::ranges::find(kSmallOrder, y.Hex()) != kSmallOrder.end();
+  return std::ranges::find(kSmallOrderPoints, y.Hex()) != kSmallOrderPoints.end();
 }
 
 std::string EncodeSigners(const SignerList& list) {
@@ -61,15 +61,15 @@ std::string EncodeSigners(const SignerList& list) {
   } else {
     w.U8(kVersion);
   }
-  w.U64(list.last).U32(static_cast<std::uint32_t>(list.signers.size()));
+  w.U64(list.last_slot).U32(static_cast<std::uint32_t>(list.signers.size()));
   for (const auto& [node, signer] : list.signers) {
     w.U32(kEntryBytes).U32(node).U64(signer.incarnation).Raw(ViewOf(signer.key.bytes));
   }
   return w.Take();
 }
 
-std::string EncodeSigners(Slot previous, const Signers& named) {
-  return EncodeSigners(SignerList{previous, named});
+std::string EncodeSigners(Slot previous, const Signers& signers) {
+  return EncodeSigners(SignerList{previous, signers});
 }
 
 Result<SignerList> DecodeSigners(std::string_view bytes) {
@@ -86,7 +86,7 @@ Result<SignerList> DecodeSigners(std::string_view bytes) {
     return Status::Integrity("a list of signers has flags that this program does not know");
   }
   list.recovery = flags == kRecoveryFlag;
-  list.last = r.U64();
+  list.last_slot = r.U64();
   NodeId last = 0;
   for (std::uint32_t left = r.U32(); left > 0 && r.ok(); --left) {
     Reader entry(r.String());
@@ -104,46 +104,50 @@ Result<SignerList> DecodeSigners(std::string_view bytes) {
                    : Status::Integrity("the lengths in a list of signers do not add up");
 }
 
-Request MakeIdentifyRequest(Slot previous, const Signers& named) {
-  return IdentifyRequestOf({previous, named});
+Request MakeIdentifyRequest(Slot previous, const Signers& signers) {
+  return MakeSignerListRequest({previous, signers});
 }
 
-Request MakeRegroupRequest(Slot previous, const Signers& all) {
-  return IdentifyRequestOf({.last = previous, .signers = all, .regrouped = true});
+Request MakeRegroupRequest(Slot previous, const Signers& signers) {
+  return MakeSignerListRequest({.last_slot = previous, .signers = signers, .regrouped = true});
 }
 
-Request MakeRecoveryRequest(const SignerList& before, const Signers& all) {
-  const bool regrouped = before.regrouped || !HaveSameNodes(before.signers, all);
-  return IdentifyRequestOf(
-      {.last = before.last, .signers = all, .regrouped = regrouped, .recovery = regrouped});
+Request MakeRecoveryRequest(const SignerList& before, const Signers& signers) {
+  const bool regrouped = before.regrouped || !HaveSameNodes(before.signers, signers);
+  return MakeSignerListRequest({.last_slot = before.last_slot,
+                                .signers = signers,
+                                .regrouped = regrouped,
+                                .recovery = regrouped});
 }
 
-bool NamesSigners(const Request& request) {
+bool IsIdentifyRequest(const Request& request) {
   return request.client == 0 && request.op == Op::kIdentify;
 }
 
-bool RegroupsSigners(const Request& request) {
-  return NamesSigners(request) && request.value.starts_with(static_cast<char>(kRegroupingVersion));
+bool IsRegroupRequest(const Request& request) {
+  return IsIdentifyRequest(request) &&
+         request.value.starts_with(static_cast<char>(kRegroupingVersion));
 }
 
 Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string_view value) {
-  Result<SignerList> named = DecodeSigners(value);
-  CAIRN_RETURN_IF_ERROR(named.status());
-  if (named->signers.empty()) {
+  Result<SignerList> decoded = DecodeSigners(value);
+  CAIRN_RETURN_IF_ERROR(decoded.status());
+  if (decoded->signers.empty()) {
     return Status::Integrity("the list of signers at slot " + std::to_string(slot) + " is empty");
   }
-  if (named->last != before.last || slot <= before.last) {
+  if (decoded->last_slot != before.last_slot || slot <= before.last_slot) {
     return Status::Integrity("the list of signers at slot " + std::to_string(slot) +
-                             " follows the one at slot " + std::to_string(named->last) +
-                             ", and the last one known is at slot " + std::to_string(before.last));
+                             " follows the one at slot " + std::to_string(decoded->last_slot) +
+                             ", and the last one known is at slot " +
+                             std::to_string(before.last_slot));
   }
-  if (named->regrouped && before.last == 0) {
+  if (decoded->regrouped && before.last_slot == 0) {
     return Status::Integrity("the first list of signers does not have version 2");
   }
-  SignerList after{slot, named->regrouped ? Signers() : before.signers,
-                   before.regrouped || named->regrouped};
-  for (const auto& [node, signer] : named->signers) {
-    if (before.last != 0 && !named->regrouped && !before.signers.contains(node)) {
+  SignerList after{slot, decoded->regrouped ? Signers() : before.signers,
+                   before.regrouped || decoded->regrouped};
+  for (const auto& [node, signer] : decoded->signers) {
+    if (before.last_slot != 0 && !decoded->regrouped && !before.signers.contains(node)) {
       return Status::Integrity("the list of signers at slot " + std::to_string(slot) +
                                " names node " + std::to_string(node) + ", which is no member");
     }
@@ -154,21 +158,21 @@ Result<SignerList> SignersAfter(const SignerList& before, Slot slot, std::string
 }
 
 Status CheckIdentify(const SignerList& before, Slot slot, std::string_view value,
-                     const Incarnations& who) {
+                     const Incarnations& voters) {
   const Result<SignerList> after = SignersAfter(before, slot, value);
   CAIRN_RETURN_IF_ERROR(after.status());
-  const SignerList named = DecodeSigners(value).value();
-  if (EncodeSigners(named) != value) {
+  const SignerList decoded = DecodeSigners(value).value();
+  if (EncodeSigners(decoded) != value) {
     return Status::Integrity("an entry of a list of signers has a length of another version");
   }
-  for (const auto& [node, signer] : named.signers) {
-    const auto member = who.find(node);
-    if (member == who.end() || member->second != signer.incarnation) {
+  for (const auto& [node, signer] : decoded.signers) {
+    const auto member = voters.find(node);
+    if (member == voters.end() || member->second != signer.incarnation) {
       return Status::Integrity("the list of signers names another incarnation of node " +
                                std::to_string(node) + " than the chain");
     }
   }
-  return before.last != 0 || after->signers.size() == who.size()
+  return before.last_slot != 0 || after->signers.size() == voters.size()
              ? Status::Ok()
              : Status::Integrity("the first list of signers does not name all members");
 }

@@ -49,7 +49,7 @@ using Signers = std::map<NodeId, Signer>;
 /// The value of one kIdentify request, or the chain's accumulated list as of a slot. The chain's
 /// list is empty before the first request.
 struct SignerList {
-  Slot last = 0;  ///< The slot of the last kIdentify; in a request, its `previous`.
+  Slot last_slot = 0;  ///< The slot of the last kIdentify; in a request, its `previous`.
   Signers signers;
   /// In a request: it has version 3. In the chain's list: there has been such a request.
   bool regrouped = false;
@@ -62,22 +62,22 @@ struct SignerList {
 /// stores the chain's list in the same format.
 [[nodiscard]] std::string EncodeSigners(const SignerList& list);
 /// Returns the value of a kIdentify request in version 2.
-[[nodiscard]] std::string EncodeSigners(Slot previous, const Signers& named);
+[[nodiscard]] std::string EncodeSigners(Slot previous, const Signers& signers);
 /// Reverses EncodeSigners. Returns kIntegrity if the bytes are malformed.
 [[nodiscard]] Result<SignerList> DecodeSigners(std::string_view bytes);
-[[nodiscard]] Request MakeIdentifyRequest(Slot previous, const Signers& named);
+[[nodiscard]] Request MakeIdentifyRequest(Slot previous, const Signers& signers);
 /// Returns a version 3 request that replaces all signers.
-[[nodiscard]] Request MakeRegroupRequest(Slot previous, const Signers& all);
+[[nodiscard]] Request MakeRegroupRequest(Slot previous, const Signers& signers);
 /// Returns a request that replaces all signers without confirmation by the old keys. It uses
 /// version 2 if the set of nodes is unchanged and the chain has had no regroup.
-[[nodiscard]] Request MakeRecoveryRequest(const SignerList& before, const Signers& all);
+[[nodiscard]] Request MakeRecoveryRequest(const SignerList& before, const Signers& signers);
 /// Returns true for a kIdentify request from the cluster itself.
-[[nodiscard]] bool NamesSigners(const Request& request);
-[[nodiscard]] bool RegroupsSigners(const Request& request);
+[[nodiscard]] bool IsIdentifyRequest(const Request& request);
+[[nodiscard]] bool IsRegroupRequest(const Request& request);
 /// Returns true if two maps have the same node ids as keys.
-template <typename One, typename Other>
-[[nodiscard]] bool HaveSameNodes(const One& one, const Other& other) {
-  return std::ranges::equal(one, other,
+template <typename Left, typename Right>
+[[nodiscard]] bool HaveSameNodes(const Left& left, const Right& right) {
+  return std::ranges::equal(left, right,
                             [](const auto& a, const auto& b) { return a.first == b.first; });
 }
 
@@ -89,6 +89,6 @@ template <typename One, typename Other>
 /// SignersAfter, the value must be encoded exactly as this release encodes it, and list only
 /// `voters` with their incarnations. The first request must list all voters.
 [[nodiscard]] Status CheckIdentify(const SignerList& before, Slot slot, std::string_view value,
-                                   const Incarnations& who);
+                                   const Incarnations& voters);
 
 }  // namespace cairn

@@ -7,7 +7,7 @@
 namespace cairn {
 
 std::string Hash::Hex() const {
-  return HexOf({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+  return HexEncode({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 std::optional<Hash> ParseHash(std::string_view digits) {

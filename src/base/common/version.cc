@@ -11,69 +11,69 @@
 namespace cairn {
 namespace {
 
-constexpr std::uint8_t kLifecycleFormat = 1;
+constexpr std::uint8_t kVersionRecordFormat = 1;
 
 }  // namespace
 
-Request VersionRequest(ClusterVersion version, const Author& author) {
+Request MakeVersionRequest(ClusterVersion version, const Author& author) {
   Writer w;
-  w.U8(kLifecycleFormat).U32(version);
+  w.U8(kVersionRecordFormat).U32(version);
   return {.op = Op::kVersion, .value = w.bytes(), .author = author};
 }
 
-std::optional<ClusterVersion> VersionOf(const Request& request) {
+std::optional<ClusterVersion> ParseVersionRequest(const Request& request) {
   if (request.op != Op::kVersion || request.client != 0) {
     return std::nullopt;
   }
   Reader r(request.value);
-  const bool known = r.U8() == kLifecycleFormat;
+  const bool known = r.U8() == kVersionRecordFormat;
   const ClusterVersion version = r.U32();
   return known && r.AtEnd() ? std::optional(version) : std::nullopt;
 }
 
-Request SkipRequest(Revision to, Slot doubted) {
+Request MakeSkipRequest(Revision to, Slot blocks_in_doubt) {
   Writer w;
-  w.U8(kLifecycleFormat).U64(to).U64(doubted);
+  w.U8(kVersionRecordFormat).U64(to).U64(blocks_in_doubt);
   return {.op = Op::kSkip, .value = w.bytes()};
 }
 
-std::optional<Revision> SkipOf(const Request& request, Slot* doubted) {
+std::optional<Revision> ParseSkipRequest(const Request& request, Slot* blocks_in_doubt) {
   if (request.op != Op::kSkip || request.client != 0) {
     return std::nullopt;
   }
   Reader r(request.value);
-  const bool known = r.U8() == kLifecycleFormat;
+  const bool known = r.U8() == kVersionRecordFormat;
   const Revision to = r.U64();
   const Slot blocks = r.U64();
-  if (doubted != nullptr) {
-    *doubted = blocks;
+  if (blocks_in_doubt != nullptr) {
+    *blocks_in_doubt = blocks;
   }
   return known && r.AtEnd() ? std::optional(to) : std::nullopt;
 }
 
-ClusterVersion VersionNeeded(const Request& request) {
+ClusterVersion RequiredVersion(const Request& request) {
   if (request.op == Op::kVersion) {
-    return std::max(kSecondVersion, VersionOf(request).value_or(kSecondVersion));
+    return std::max(kSecondVersion, ParseVersionRequest(request).value_or(kSecondVersion));
   }
-  if (request.op == Op::kMembers || RegroupsSigners(request)) {
+  if (request.op == Op::kMembers || IsRegroupRequest(request)) {
     return kFourthVersion;
   }
-  if (IsOfRetention(request.op)) {
+  if (IsRetentionOp(request.op)) {
     return kThirdVersion;
   }
   return request.op > Op::kVersion || request.value.size() > kMaxValueBytesAtFirst ? kSecondVersion
                                                                                    : kFirstVersion;
 }
 
-ClusterVersion VersionNeeded(const Block& block) {
+ClusterVersion RequiredVersion(const Block& block) {
   ClusterVersion needed = kFirstVersion;
   for (const Request& request : block.requests) {
-    needed = std::max(needed, VersionNeeded(request));
+    needed = std::max(needed, RequiredVersion(request));
   }
   return needed;
 }
 
-Status NeedsVersion(std::string_view what, ClusterVersion version) {
+Status NeedsVersionError(std::string_view what, ClusterVersion version) {
   return Status(Code::kUsage,
                 std::string(what) + " needs cluster version " + std::to_string(version) +
                     ". Run a release that supports it on every node, then: cairn upgrade",

@@ -33,21 +33,22 @@ inline constexpr ClusterVersion kFloorVersion = kFifthVersion;
 /// The highest version that this release supports.
 inline constexpr ClusterVersion kNewestVersion = kFifthVersion;
 
-[[nodiscard]] Request VersionRequest(ClusterVersion version, const Author& author = {});
+[[nodiscard]] Request MakeVersionRequest(ClusterVersion version, const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kVersion. May exceed kNewestVersion.
-[[nodiscard]] std::optional<ClusterVersion> VersionOf(const Request& request);
+[[nodiscard]] std::optional<ClusterVersion> ParseVersionRequest(const Request& request);
 
 /// `blocks_in_doubt` counts the blocks just before this request's block that were kept although no
 /// node knew them to be decided.
-[[nodiscard]] Request SkipRequest(Revision to, Slot doubted = 0);
+[[nodiscard]] Request MakeSkipRequest(Revision to, Slot blocks_in_doubt = 0);
 /// Returns the target revision, or nullopt unless the request is a well-formed kSkip.
-[[nodiscard]] std::optional<Revision> SkipOf(const Request& request, Slot* doubted = nullptr);
+[[nodiscard]] std::optional<Revision> ParseSkipRequest(const Request& request,
+                                                       Slot* blocks_in_doubt = nullptr);
 
 /// Returns the lowest version that a binary must support to read the request or block.
-[[nodiscard]] ClusterVersion VersionNeeded(const Request& request);
-[[nodiscard]] ClusterVersion VersionNeeded(const Block& block);
+[[nodiscard]] ClusterVersion RequiredVersion(const Request& request);
+[[nodiscard]] ClusterVersion RequiredVersion(const Block& block);
 
 /// Returns kUsage with the message "`what` needs cluster version N" and advice on upgrading.
-[[nodiscard]] Status NeedsVersion(std::string_view what, ClusterVersion version);
+[[nodiscard]] Status NeedsVersionError(std::string_view what, ClusterVersion version);
 
 }  // namespace cairn

@@ -19,15 +19,15 @@ template <typename T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
 
 /// Aborts on failure. For OpenSSL calls that fail only if memory or randomness runs out.
-void Must(bool done) { CAIRN_CHECK(done, "OpenSSL can build a certificate"); }
+void CheckOpenSsl(bool succeeded) { CAIRN_CHECK(succeeded, "OpenSSL can build a certificate"); }
 
 template <typename T>
 Owned<T> Own(T* object, void (*destroy)(T*)) {
-  Must(object != nullptr);
+  CheckOpenSsl(object != nullptr);
   return {object, destroy};
 }
 
-Owned<BIO> SourceOf(const std::string& pem) {
+Owned<BIO> NewMemoryBio(const std::string& pem) {
   return Own(::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), ::BIO_free_all);
 }
 
@@ -35,21 +35,22 @@ Owned<BIO> SourceOf(const std::string& pem) {
 int NoPassphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*user*/) { return -1; }
 
 /// Returns null if the text holds no certificate.
-Owned<X509> CertificateIn(const std::string& pem) {
-  return {::PEM_read_bio_X509(SourceOf(pem).get(), nullptr, NoPassphrase, nullptr), ::X509_free};
+Owned<X509> ParseCertificate(const std::string& pem) {
+  return {::PEM_read_bio_X509(NewMemoryBio(pem).get(), nullptr, NoPassphrase, nullptr),
+          ::X509_free};
 }
 
 template <typename Write>
-std::string PemBy(const Write& write) {
+std::string WritePem(const Write& write) {
   const Owned<BIO> sink = Own(::BIO_new(::BIO_s_mem()), ::BIO_free_all);
-  Must(write(sink.get()) == 1);
+  CheckOpenSsl(write(sink.get()) == 1);
   std::string pem(::BIO_ctrl_pending(sink.get()), '\0');
-  Must(::BIO_read(sink.get(), pem.data(), static_cast<int>(pem.size())) > 0);
+  CheckOpenSsl(::BIO_read(sink.get(), pem.data(), static_cast<int>(pem.size())) > 0);
   return pem;
 }
 
-std::string PemOf(EVP_PKEY* key) {
-  return PemBy([key](BIO* sink) {
+std::string KeyToPem(EVP_PKEY* key) {
+  return WritePem([key](BIO* sink) {
     return ::PEM_write_bio_PrivateKey(sink, key, nullptr, nullptr, 0, nullptr, nullptr);
   });
 }
@@ -58,20 +59,20 @@ Owned<EVP_PKEY> NewCurveKey() {
   return Own(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"), ::EVP_PKEY_free);
 }
 
-std::string StringOf(const ASN1_STRING* string) {
+std::string Asn1ToString(const ASN1_STRING* string) {
   return {reinterpret_cast<const char*>(::ASN1_STRING_get0_data(string)),
           static_cast<std::size_t>(::ASN1_STRING_length(string))};
 }
 
 /// Returns the 4 or 16 bytes of an IP address without its zone, or an empty string for a name.
-std::string AddressBytesOf(const std::string& host) {
+std::string ParseIpAddress(const std::string& host) {
   const std::string address = host.substr(0, host.find('%'));
   const bool is_v6 = address.find(':') != std::string::npos;
   std::string bytes(is_v6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
   return ::inet_pton(is_v6 ? AF_INET6 : AF_INET, address.c_str(), bytes.data()) == 1 ? bytes : "";
 }
 
-std::string TextOfAddress(std::string bytes) {
+std::string FormatIpAddress(std::string bytes) {
   const int family = bytes.size() == sizeof(in_addr) ? AF_INET : AF_INET6;
   bytes.resize(sizeof(in6_addr));
   std::array<char, INET6_ADDRSTRLEN> text{};
@@ -82,52 +83,55 @@ std::string TextOfAddress(std::string bytes) {
 void AddHosts(X509* certificate, const std::vector<std::string>& hosts) {
   const Owned<GENERAL_NAMES> names = Own(::GENERAL_NAMES_new(), ::GENERAL_NAMES_free);
   for (const std::string& host : hosts) {
-    const std::string address = AddressBytesOf(host);
+    const std::string address = ParseIpAddress(host);
     const std::string& bytes = address.empty() ? host : address;
     ASN1_STRING* const value = address.empty() ? ::ASN1_IA5STRING_new() : ::ASN1_OCTET_STRING_new();
     GENERAL_NAME* const name = ::GENERAL_NAME_new();
-    Must(value != nullptr && name != nullptr &&
-         ::ASN1_STRING_set(value, bytes.data(), static_cast<int>(bytes.size())) == 1);
+    CheckOpenSsl(value != nullptr && name != nullptr &&
+                 ::ASN1_STRING_set(value, bytes.data(), static_cast<int>(bytes.size())) == 1);
     ::GENERAL_NAME_set0_value(name, address.empty() ? GEN_DNS : GEN_IPADD, value);
-    Must(sk_GENERAL_NAME_push(names.get(), name) > 0);
+    CheckOpenSsl(sk_GENERAL_NAME_push(names.get(), name) > 0);
   }
-  Must(::X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1);
+  CheckOpenSsl(::X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1);
 }
 
-std::int64_t UnixTimeOf(const ASN1_TIME* time) {
+std::int64_t ToUnixTime(const ASN1_TIME* time) {
   std::tm utc{};
   return ::ASN1_TIME_to_tm(time, &utc) == 1 ? ::timegm(&utc) : 0;
 }
 
-Validity ValidityOf(const X509* certificate) {
-  return {UnixTimeOf(::X509_get0_notBefore(certificate)),
-          UnixTimeOf(::X509_get0_notAfter(certificate))};
+Validity ReadValidity(const X509* certificate) {
+  return {ToUnixTime(::X509_get0_notBefore(certificate)),
+          ToUnixTime(::X509_get0_notAfter(certificate))};
 }
 
 /// A null `issuer` makes a self-signed CA certificate.
-std::string Certify(const Subject& subject, EVP_PKEY* key, X509* issuer, EVP_PKEY* signing_key) {
+std::string BuildCertificate(const Subject& subject, EVP_PKEY* key, X509* issuer,
+                             EVP_PKEY* signing_key) {
   constexpr int kSerialBits = 127;
   const Owned<X509> owned = Own(::X509_new(), ::X509_free);
-  X509* const made = owned.get();
+  X509* const certificate = owned.get();
   const Owned<BIGNUM> serial = Own(::BN_new(), ::BN_free);
-  Must(::X509_set_version(made, X509_VERSION_3) == 1 &&
-       ::BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
-       ::BN_to_ASN1_INTEGER(serial.get(), ::X509_get_serialNumber(made)) != nullptr &&
-       ::ASN1_TIME_set(::X509_getm_notBefore(made), subject.validity.from) != nullptr &&
-       ::ASN1_TIME_set(::X509_getm_notAfter(made), subject.validity.until) != nullptr &&
-       ::X509_set_pubkey(made, key) == 1);
-  X509_NAME* const name = ::X509_get_subject_name(made);
-  Must(::X509_NAME_add_entry_by_NID(name, NID_commonName, MBSTRING_UTF8,
-                                    reinterpret_cast<const unsigned char*>(subject.name.c_str()),
-                                    -1, -1, 0) == 1 &&
-       ::X509_set_issuer_name(made, issuer == nullptr ? name : ::X509_get_subject_name(issuer)) ==
-           1);
+  CheckOpenSsl(
+      ::X509_set_version(certificate, X509_VERSION_3) == 1 &&
+      ::BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
+      ::BN_to_ASN1_INTEGER(serial.get(), ::X509_get_serialNumber(certificate)) != nullptr &&
+      ::ASN1_TIME_set(::X509_getm_notBefore(certificate), subject.validity.not_before) != nullptr &&
+      ::ASN1_TIME_set(::X509_getm_notAfter(certificate), subject.validity.not_after) != nullptr &&
+      ::X509_set_pubkey(certificate, key) == 1);
+  X509_NAME* const name = ::X509_get_subject_name(certificate);
+  CheckOpenSsl(::X509_NAME_add_entry_by_NID(
+                   name, NID_commonName, MBSTRING_UTF8,
+                   reinterpret_cast<const unsigned char*>(subject.name.c_str()), -1, -1, 0) == 1 &&
+               ::X509_set_issuer_name(
+                   certificate, issuer == nullptr ? name : ::X509_get_subject_name(issuer)) == 1);
   X509V3_CTX context{};
-  ::X509V3_set_ctx(&context, issuer == nullptr ? made : issuer, made, nullptr, nullptr, 0);
+  ::X509V3_set_ctx(&context, issuer == nullptr ? certificate : issuer, certificate, nullptr,
+                   nullptr, 0);
   const auto add = [&](int kind, const char* value) {
     const Owned<X509_EXTENSION> extension =
         Own(::X509V3_EXT_conf_nid(nullptr, &context, kind, value), ::X509_EXTENSION_free);
-    Must(::X509_add_ext(made, extension.get(), -1) == 1);
+    CheckOpenSsl(::X509_add_ext(certificate, extension.get(), -1) == 1);
   };
   add(NID_subject_key_identifier, "hash");
   if (issuer == nullptr) {
@@ -140,10 +144,11 @@ std::string Certify(const Subject& subject, EVP_PKEY* key, X509* issuer, EVP_PKE
     add(NID_ext_key_usage, subject.hosts.empty() ? "clientAuth" : "serverAuth");
   }
   if (!subject.hosts.empty()) {
-    AddHosts(made, subject.hosts);
+    AddHosts(certificate, subject.hosts);
   }
-  Must(::X509_sign(made, signing_key, nullptr) > 0);  // Uses the key type's default digest.
-  return PemBy([made](BIO* sink) { return ::PEM_write_bio_X509(sink, made); });
+  CheckOpenSsl(::X509_sign(certificate, signing_key, nullptr) >
+               0);  // Uses the key type's default digest.
+  return WritePem([certificate](BIO* sink) { return ::PEM_write_bio_X509(sink, certificate); });
 }
 
 }  // namespace
@@ -153,12 +158,12 @@ struct Authority::Signer {
   std::shared_ptr<EVP_PKEY> key;
 };
 
-std::string HostInCertificates(const std::string& host) {
-  const std::string address = AddressBytesOf(host);
-  return address.empty() ? text::Lower(host) : TextOfAddress(address);
+std::string NormalizeCertificateHost(const std::string& host) {
+  const std::string address = ParseIpAddress(host);
+  return address.empty() ? text::Lower(host) : FormatIpAddress(address);
 }
 
-std::vector<std::string> HostsOf(const X509* certificate) {
+std::vector<std::string> CertificateHosts(const X509* certificate) {
   const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(
                                        certificate, NID_subject_alt_name, nullptr, nullptr)),
                                    ::GENERAL_NAMES_free);
@@ -166,9 +171,9 @@ std::vector<std::string> HostsOf(const X509* certificate) {
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
     if (name->type == GEN_DNS) {
-      hosts.push_back(text::Lower(StringOf(name->d.dNSName)));
+      hosts.push_back(text::Lower(Asn1ToString(name->d.dNSName)));
     } else if (name->type == GEN_IPADD) {
-      hosts.push_back(TextOfAddress(StringOf(name->d.iPAddress)));
+      hosts.push_back(FormatIpAddress(Asn1ToString(name->d.iPAddress)));
     }
   }
   return hosts;
@@ -176,63 +181,64 @@ std::vector<std::string> HostsOf(const X509* certificate) {
 
 Authority::Authority(std::shared_ptr<const Signer> signer) : signer_(std::move(signer)) {}
 
-CertifiedKey Authority::Found(const std::string& name, Validity validity) {
+CertifiedKey Authority::Create(const std::string& name, Validity validity) {
   const Owned<EVP_PKEY> key = NewCurveKey();
-  return {Certify({.name = name, .validity = validity}, key.get(), nullptr, key.get()),
-          PemOf(key.get())};
+  return {BuildCertificate({.name = name, .validity = validity}, key.get(), nullptr, key.get()),
+          KeyToPem(key.get())};
 }
 
-Result<Authority> Authority::Open(const CertifiedKey& texts) {
-  Owned<X509> certificate = CertificateIn(texts.certificate);
+Result<Authority> Authority::Open(const CertifiedKey& pem) {
+  Owned<X509> certificate = ParseCertificate(pem.certificate);
   Owned<EVP_PKEY> key(
-      ::PEM_read_bio_PrivateKey(SourceOf(texts.key).get(), nullptr, NoPassphrase, nullptr),
+      ::PEM_read_bio_PrivateKey(NewMemoryBio(pem.key).get(), nullptr, NoPassphrase, nullptr),
       ::EVP_PKEY_free);
-  const char* flaw = nullptr;
+  const char* reason = nullptr;
   if (certificate == nullptr) {
-    flaw = "the certificate can't be read";
+    reason = "the certificate can't be read";
   } else if (key == nullptr) {
-    flaw = "the key can't be read, or has a passphrase";
+    reason = "the key can't be read, or has a passphrase";
   } else if (::X509_check_ca(certificate.get()) == 0) {
-    flaw = "the certificate may not sign others";
+    reason = "the certificate may not sign others";
   } else if (::X509_check_private_key(certificate.get(), key.get()) != 1) {
-    flaw = "the key is not that of the first certificate";
+    reason = "the key is not that of the first certificate";
   }
   ::ERR_clear_error();
-  if (flaw != nullptr) {
-    return Status::Usage(flaw);
+  if (reason != nullptr) {
+    return Status::Usage(reason);
   }
   return Authority(std::make_shared<const Signer>(Signer{std::move(certificate), std::move(key)}));
 }
 
-Validity Authority::validity() const { return ValidityOf(signer_->certificate.get()); }
+Validity Authority::validity() const { return ReadValidity(signer_->certificate.get()); }
 
 CertifiedKey Authority::Issue(const Subject& subject) const {
   const Owned<EVP_PKEY> key = NewCurveKey();
-  return {Certify(subject, key.get(), signer_->certificate.get(), signer_->key.get()),
-          PemOf(key.get())};
+  return {BuildCertificate(subject, key.get(), signer_->certificate.get(), signer_->key.get()),
+          KeyToPem(key.get())};
 }
 
-std::optional<Subject> Authority::Read(const std::string& certificate) const {
-  const Owned<X509> read = CertificateIn(certificate);
-  const bool is_ours = read != nullptr && ::X509_verify(read.get(), signer_->key.get()) == 1 &&
-                       ::X509_get0_pubkey(read.get()) != nullptr;
+std::optional<Subject> Authority::Verify(const std::string& certificate) const {
+  const Owned<X509> read = ParseCertificate(certificate);
+  const bool is_signed = read != nullptr && ::X509_verify(read.get(), signer_->key.get()) == 1 &&
+                         ::X509_get0_pubkey(read.get()) != nullptr;
   ::ERR_clear_error();
-  if (!is_ours) {
+  if (!is_signed) {
     return std::nullopt;
   }
   const X509_NAME* const name = ::X509_get_subject_name(read.get());
   const int at = ::X509_NAME_get_index_by_NID(name, NID_commonName, -1);
   return Subject{
-      .name = at < 0 ? "" : StringOf(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(name, at))),
-      .hosts = HostsOf(read.get()),
-      .validity = ValidityOf(read.get())};
+      .name =
+          at < 0 ? "" : Asn1ToString(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(name, at))),
+      .hosts = CertificateHosts(read.get()),
+      .validity = ReadValidity(read.get())};
 }
 
 std::string Authority::Renew(const std::string& certificate, const Subject& subject) const {
-  const Owned<X509> old = CertificateIn(certificate);
+  const Owned<X509> old = ParseCertificate(certificate);
   CAIRN_CHECK(old != nullptr, "the certificate was read before");
-  return Certify(subject, ::X509_get0_pubkey(old.get()), signer_->certificate.get(),
-                 signer_->key.get());
+  return BuildCertificate(subject, ::X509_get0_pubkey(old.get()), signer_->certificate.get(),
+                          signer_->key.get());
 }
 
 }  // namespace cairn::keys

@@ -16,8 +16,8 @@ namespace cairn::keys {
 
 /// In seconds since the Unix epoch.
 struct Validity {
-  std::int64_t from = 0;
-  std::int64_t until = 0;
+  std::int64_t not_before = 0;
+  std::int64_t not_after = 0;
 };
 
 /// The contents of a certificate.
@@ -34,24 +34,24 @@ struct CertifiedKey {
 };
 
 /// Returns the host as Authority::Verify reports it: a canonical IP address or a lower-case name.
-[[nodiscard]] std::string HostInCertificates(const std::string& host);
+[[nodiscard]] std::string NormalizeCertificateHost(const std::string& host);
 /// Returns the DNS names and IP addresses for which an OpenSSL certificate is valid.
-[[nodiscard]] std::vector<std::string> HostsOf(const x509_st* certificate);
+[[nodiscard]] std::vector<std::string> CertificateHosts(const x509_st* certificate);
 
 class Authority {
  public:
   /// Generates the key and the self-signed certificate of a new authority.
-  [[nodiscard]] static CertifiedKey Found(const std::string& name, Validity validity);
+  [[nodiscard]] static CertifiedKey Create(const std::string& name, Validity validity);
   /// Loads the first certificate in the text, and its key. Returns kUsage if either is unreadable,
   /// if the certificate is not a CA certificate, or if the key does not match.
-  [[nodiscard]] static Result<Authority> Open(const CertifiedKey& texts);
+  [[nodiscard]] static Result<Authority> Open(const CertifiedKey& pem);
 
   [[nodiscard]] Validity validity() const;
   /// Generates a key and signs a certificate for it.
   [[nodiscard]] CertifiedKey Issue(const Subject& subject) const;
   /// Returns the subject of the first certificate in the text, or nullopt unless this authority
   /// signed it. Does not check expiry.
-  [[nodiscard]] std::optional<Subject> Read(const std::string& certificate) const;
+  [[nodiscard]] std::optional<Subject> Verify(const std::string& certificate) const;
   /// Signs a new certificate for the key of `certificate`. Requires: Verify accepts `certificate`.
   [[nodiscard]] std::string Renew(const std::string& certificate, const Subject& subject) const;
 

@@ -17,7 +17,7 @@ constexpr std::string_view kNoCredential = "none";
 
 }  // namespace
 
-Result<std::string> OrCredential(const std::string& path, const std::string& name) {
+Result<std::string> PathOrCredential(const std::string& path, const std::string& name) {
   const char* const folder = std::getenv("CREDENTIALS_DIRECTORY");
   if (folder == nullptr || ::faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) == 0 ||
       errno != EACCES) {

@@ -15,6 +15,7 @@ inline constexpr char kClientCredential[] = "client.key";  ///< A client's key f
 /// Returns the path of the credential `name` if this process has credentials and lacks permission
 /// to read `path`. Otherwise returns `path`, because the copy may be stale. Returns kUsage if the
 /// credential is needed but systemd has not loaded it.
-[[nodiscard]] Result<std::string> OrCredential(const std::string& path, const std::string& name);
+[[nodiscard]] Result<std::string> PathOrCredential(const std::string& path,
+                                                   const std::string& name);
 
 }  // namespace cairn::keys

@@ -14,7 +14,7 @@ void InitSodium() {
   CAIRN_CHECK(result >= 0, "libsodium starts");
 }
 
-std::string PublicKey::Text() const {
+std::string PublicKey::ToBase64() const {
   return text::Base64({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 

@@ -24,7 +24,7 @@ struct PublicKey {
 
   friend auto operator<=>(const PublicKey&, const PublicKey&) = default;
   /// Returns 44 characters of base64 (RFC 4648).
-  [[nodiscard]] std::string Text() const;
+  [[nodiscard]] std::string ToBase64() const;
 };
 /// Reverses PublicKey::ToBase64. Returns nullopt for any other text.
 [[nodiscard]] std::optional<PublicKey> ParsePublicKey(std::string_view text);

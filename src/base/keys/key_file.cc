@@ -23,18 +23,18 @@ constexpr std::size_t kMaxNameBytes = 64;
 constexpr std::size_t kMaxFileBytes = 4096;
 constexpr std::string_view kVersionLine = "cairn-key 1";
 
-std::string SecretText(const SecretKey& key) {
+std::string SecretToBase64(const SecretKey& key) {
   return text::Base64({reinterpret_cast<const char*>(key.bytes.data()), key.bytes.size()});
 }
 
 /// Reads the lines that are not blank or comments. They may be secret, so no error may quote them.
-class Fields {
+class FieldReader {
  public:
-  explicit Fields(std::string_view bytes) : reader_(bytes) {}
+  explicit FieldReader(std::string_view bytes) : reader_(bytes) {}
 
   /// Returns an empty string at the end of the file.
   std::string_view NextLine() {
-    for (++number_; const std::optional<text::Line> line = reader_.Next(); ++number_) {
+    for (++line_number_; const std::optional<text::Line> line = reader_.Next(); ++line_number_) {
       if (!text::Trim(line->text).empty() && !text::IsComment(line->text)) {
         return text::Trim(line->text);
       }
@@ -42,38 +42,38 @@ class Fields {
     return {};
   }
   /// Returns the value if the next line is "field value", otherwise an empty string.
-  std::string_view Take(std::string_view field) {
+  std::string_view ReadField(std::string_view field) {
     const std::string_view line = NextLine();
     const std::size_t space = std::min(line.find_first_of(" \t"), line.size());
     return line.substr(0, space) == field ? text::Trim(line.substr(space)) : std::string_view();
   }
   [[nodiscard]] bool AtEnd() { return NextLine().empty() && reader_.error().ok(); }
   [[nodiscard]] const Status& error() const { return reader_.error(); }
-  [[nodiscard]] std::size_t number() const { return number_; }
+  [[nodiscard]] std::size_t line_number() const { return line_number_; }
 
  private:
   text::LineReader reader_;
-  std::size_t number_ = 0;
+  std::size_t line_number_ = 0;
 };
 
 /// Returns false unless the next line holds this field with a valid key.
-bool TakeKey(std::string_view field, Fields* fields, PublicKey* key) {
-  const std::optional<PublicKey> taken = ParsePublicKey(fields->Take(field));
-  *key = taken.value_or(PublicKey());
-  return taken.has_value();
+bool ReadPublicKey(std::string_view field, FieldReader* fields, PublicKey* key) {
+  const std::optional<PublicKey> parsed = ParsePublicKey(fields->ReadField(field));
+  *key = parsed.value_or(PublicKey());
+  return parsed.has_value();
 }
 
-bool TakeSecret(std::string_view field, Fields* fields, SecretKey* key) {
-  PublicKey taken;
-  const bool right = TakeKey(field, fields, &taken);
-  key->bytes = taken.bytes;
-  sodium_memzero(taken.bytes.data(), taken.bytes.size());
-  return right;
+bool ReadSecretKey(std::string_view field, FieldReader* fields, SecretKey* key) {
+  PublicKey parsed;
+  const bool ok = ReadPublicKey(field, fields, &parsed);
+  key->bytes = parsed.bytes;
+  sodium_memzero(parsed.bytes.data(), parsed.bytes.size());
+  return ok;
 }
 
 /// Checks the public keys against the secret keys. With a mismatch, peers would reject the key
 /// without any explanation.
-bool Agrees(const KeyFile& keys) {
+bool KeyPairsMatch(const KeyFile& keys) {
   PublicKey link;
   crypto_scalarmult_base(link.bytes.data(), keys.link.secret.bytes.data());
   PublicKey signing;
@@ -83,30 +83,30 @@ bool Agrees(const KeyFile& keys) {
   return link == keys.link.public_key && signing == keys.signing_public;
 }
 
-Result<KeyFile> Parse(std::string_view text, const std::string& path) {
+Result<KeyFile> ParseKeyFile(std::string_view text, const std::string& path) {
   KeyFile keys;
-  Fields fields(text);
+  FieldReader fields(text);
   if (fields.NextLine() != kVersionLine) {
     return Status::Usage(path + " is not a key file of version 1" +
                          (fields.error().ok() ? "; `cairn keys new NAME` creates one"
                                               : ": " + fields.error().message()));
   }
-  keys.name = fields.Take("name");
-  const bool whole = CheckName(keys.name).ok() &&
-                     TakeKey("link-public", &fields, &keys.link.public_key) &&
-                     TakeSecret("link-secret", &fields, &keys.link.secret) &&
-                     TakeKey("signing-public", &fields, &keys.signing_public) &&
-                     TakeSecret("signing-secret", &fields, &keys.signing_seed) && fields.AtEnd();
-  if (!whole || !Agrees(keys)) {
+  keys.name = fields.ReadField("name");
+  const bool complete =
+      CheckName(keys.name).ok() && ReadPublicKey("link-public", &fields, &keys.link.public_key) &&
+      ReadSecretKey("link-secret", &fields, &keys.link.secret) &&
+      ReadPublicKey("signing-public", &fields, &keys.signing_public) &&
+      ReadSecretKey("signing-secret", &fields, &keys.signing_seed) && fields.AtEnd();
+  if (!complete || !KeyPairsMatch(keys)) {
     return Status::Usage("the key file " + path + " is damaged" +
-                         (whole ? "" : " in line " + std::to_string(fields.number())) +
+                         (complete ? "" : " in line " + std::to_string(fields.line_number())) +
                          "; restore it from a copy, or make a new key with `cairn keys "
                          "new NAME` and put its public half into the cluster file");
   }
   return keys;
 }
 
-bool IsOursOrRoots(const struct stat& info) {
+bool IsOwnedByUserOrRoot(const struct stat& info) {
   return info.st_uid == ::geteuid() || info.st_uid == 0;
 }
 
@@ -116,14 +116,14 @@ bool IsPrivate(mode_t mode) { return (mode & 077) == 0 || (mode & 0777) == 0440;
 
 Status CheckAccess(int file, const std::string& path) {
   struct stat info{};
-  if (::lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode) && !IsOursOrRoots(info)) {
+  if (::lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode) && !IsOwnedByUserOrRoot(info)) {
     return Status::Usage("the key file " + path +
                          " is a symbolic link that another user has made; name the file itself");
   }
   if (::fstat(file, &info) != 0 || !S_ISREG(info.st_mode)) {
     return Status::Usage(path + " is not a regular file; name a key file with --key");
   }
-  if (!IsOursOrRoots(info)) {
+  if (!IsOwnedByUserOrRoot(info)) {
     return Status::Usage(
         "the key file " + path +
         " belongs to another user, who could read it; copy it, so that it is yours");
@@ -188,7 +188,7 @@ Result<KeyFile> LoadKeyFile(const std::string& path) {
                ? Status::Usage("can't read the key file " + path + ": " + text.status().message())
                : access;
   }
-  Result<KeyFile> keys = Parse(text.value(), path);
+  Result<KeyFile> keys = ParseKeyFile(text.value(), path);
   std::string wiped = std::move(text).value();
   sodium_memzero(wiped.data(), wiped.size());
   return keys;
@@ -204,19 +204,21 @@ Status SaveKeyFile(const std::string& path, const KeyFile& keys) {
                              : "can't create the key file " + path + ": " + std::strerror(errno));
   }
   std::string text = std::string(kVersionLine) + "\nname " + keys.name + "\nlink-public " +
-                     keys.link.public_key.Text() + "\nlink-secret " + SecretText(keys.link.secret) +
-                     "\nsigning-public " + keys.signing_public.Text() + "\nsigning-secret " +
-                     SecretText(keys.signing_seed) + "\n";
-  const bool whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                     ::fsync(file) == 0;
+                     keys.link.public_key.ToBase64() + "\nlink-secret " +
+                     SecretToBase64(keys.link.secret) + "\nsigning-public " +
+                     keys.signing_public.ToBase64() + "\nsigning-secret " +
+                     SecretToBase64(keys.signing_seed) + "\n";
+  const bool complete =
+      ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+      ::fsync(file) == 0;
   const int error = errno;
   ::close(file);
   sodium_memzero(text.data(), text.size());
-  if (!whole) {
+  if (!complete) {
     ::unlink(path.c_str());
     return Status::Other("can't write the key file " + path + ": " + std::strerror(error));
   }
-  system::SyncName(path);
+  system::SyncParentDirectory(path);
   return Status::Ok();
 }
 

@@ -26,15 +26,15 @@ std::string MakeLoginToken(std::string_view name, std::string_view password,
                            const Hash& password_hash) {
   std::string cipher(password);
   ApplyLoginCipher(password_hash, &cipher);
-  return std::string(name) + "." + HexOf(cipher);
+  return std::string(name) + "." + HexEncode(cipher);
 }
 
-std::optional<std::string> PasswordInLoginToken(
+std::optional<std::string> DecryptLoginToken(
     std::string_view token,
-    const std::function<std::optional<Hash>(std::string_view name)>& hash_of) {
+    const std::function<std::optional<Hash>(std::string_view name)>& find_hash) {
   const std::size_t dot = token.rfind('.');
   const std::optional<Hash> hash =
-      dot == std::string_view::npos ? std::nullopt : hash_of(token.substr(0, dot));
+      dot == std::string_view::npos ? std::nullopt : find_hash(token.substr(0, dot));
   if (!hash) {
     return std::nullopt;
   }

@@ -20,8 +20,8 @@ namespace cairn::keys {
 
 /// Returns the password in the token, which the caller must still check. Returns nullopt if the
 /// token is malformed or `find_hash` has no password hash for its name.
-[[nodiscard]] std::optional<std::string> PasswordInLoginToken(
+[[nodiscard]] std::optional<std::string> DecryptLoginToken(
     std::string_view token,
-    const std::function<std::optional<Hash>(std::string_view name)>& hash_of);
+    const std::function<std::optional<Hash>(std::string_view name)>& find_hash);
 
 }  // namespace cairn::keys

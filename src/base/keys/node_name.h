@@ -5,7 +5,7 @@
 
 namespace cairn::keys {
 
-[[nodiscard]] inline bool IsNameOfANode(std::string_view name) {
+[[nodiscard]] inline bool IsNodeName(std::string_view name) {
   return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
 }
 

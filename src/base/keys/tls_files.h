@@ -12,7 +12,7 @@ struct TlsFiles {
   /// The CAs that sign client certificates. If empty, clients are not asked for a certificate.
   std::string client_ca = {};
 
-  [[nodiscard]] bool any() const { return !certificate.empty(); }
+  [[nodiscard]] bool enabled() const { return !certificate.empty(); }
 };
 
 }  // namespace cairn::keys

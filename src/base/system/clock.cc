@@ -20,21 +20,21 @@ Micros Now(clockid_t clock) {
 
 Micros MonotonicNow() { return Now(CLOCK_BOOTTIME); }
 
-Micros ThreadTime() { return Now(CLOCK_THREAD_CPUTIME_ID); }
+Micros ThreadCpuTime() { return Now(CLOCK_THREAD_CPUTIME_ID); }
 
-bool WorkLimit::IsOver() {
+bool CpuBudget::IsExhausted() {
   const Micros now = MonotonicNow();
-  if (first_until_ == 0) {
-    first_until_ = now + half_;
+  if (monotonic_deadline_ == 0) {
+    monotonic_deadline_ = now + half_;
   }
-  if (now < first_until_) {
+  if (now < monotonic_deadline_) {
     return false;
   }
-  const Micros time = ThreadTime();
-  if (until_ == 0) {
-    until_ = time + half_;
+  const Micros time = ThreadCpuTime();
+  if (cpu_deadline_ == 0) {
+    cpu_deadline_ = time + half_;
   }
-  return time >= until_;
+  return time >= cpu_deadline_;
 }
 
 Micros WallNow() { return Now(CLOCK_REALTIME); }

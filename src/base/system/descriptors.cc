@@ -9,7 +9,7 @@
 
 namespace cairn::system {
 
-void HoldStandardDescriptors() {
+void ReserveStandardDescriptors() {
   for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; ++standard) {
     if (::fcntl(standard, F_GETFD) < 0 && errno == EBADF) {
       // open() returns the lowest free descriptor, and all below `standard` are in use.

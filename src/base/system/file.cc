@@ -18,20 +18,22 @@ namespace {
 using Step = FileError::Step;
 
 /// Time for the writer of a pipe to fill it again.
-constexpr Micros kGatherTime = 20'000;
+constexpr Micros kPipeRefillTimeout = 20'000;
 
-bool IsReadableBy(int descriptor, Micros time) {
+bool WaitReadable(int descriptor, Micros deadline) {
   pollfd input{descriptor, POLLIN, 0};
-  return ::poll(&input, 1, static_cast<int>((time - std::min(time, MonotonicNow())) / 1000)) > 0;
+  return ::poll(&input, 1,
+                static_cast<int>((deadline - std::min(deadline, MonotonicNow())) / 1000)) > 0;
 }
 
-Result<std::string> ReadUpTo(int descriptor, std::size_t most, bool waits) {
-  constexpr std::size_t kPiece = std::size_t{64} * 1024;
+Result<std::string> ReadUpTo(int descriptor, std::size_t max_bytes, bool wait_for_eof) {
+  constexpr std::size_t kChunkBytes = std::size_t{64} * 1024;
   std::string text;
   std::size_t length = 0;
-  const Micros until = MonotonicNow() + kGatherTime;
-  while (length < most && (waits || length == 0 || IsReadableBy(descriptor, until))) {
-    text.resize(std::min(most, length + kPiece));
+  const Micros deadline = MonotonicNow() + kPipeRefillTimeout;
+  while (length < max_bytes &&
+         (wait_for_eof || length == 0 || WaitReadable(descriptor, deadline))) {
+    text.resize(std::min(max_bytes, length + kChunkBytes));
     const ssize_t got = ::read(descriptor, text.data() + length, text.size() - length);
     if (got < 0 && errno != EINTR) {
       return Status::Other(std::strerror(errno));
@@ -58,12 +60,12 @@ FileDescriptor::~FileDescriptor() {
   }
 }
 
-Result<std::string> ReadAll(int descriptor, std::size_t most) {
-  return ReadUpTo(descriptor, most, true);
+Result<std::string> ReadAll(int descriptor, std::size_t max_bytes) {
+  return ReadUpTo(descriptor, max_bytes, true);
 }
 
-Result<std::string> ReadSome(int descriptor, std::size_t most) {
-  return ReadUpTo(descriptor, most, false);
+Result<std::string> ReadSome(int descriptor, std::size_t max_bytes) {
+  return ReadUpTo(descriptor, max_bytes, false);
 }
 
 int WriteAt(int descriptor, std::string_view bytes, std::size_t offset) {
@@ -92,10 +94,10 @@ FileError SyncDirectory(const std::string& path) {
   return {};
 }
 
-void SyncName(const std::string& path) {
+void SyncParentDirectory(const std::string& path) {
   std::error_code ignored;
-  const std::filesystem::path whole = std::filesystem::canonical(path, ignored);
-  (void)SyncDirectory(whole.parent_path().string());
+  const std::filesystem::path resolved = std::filesystem::canonical(path, ignored);
+  (void)SyncDirectory(resolved.parent_path().string());
 }
 
 FileError CreateFile(const std::string& path, std::string_view content,
@@ -118,7 +120,7 @@ FileError ReplaceFile(const std::string& path, const std::string& temporary,
                       std::string_view content, std::optional<mode_t> mode,
                       const std::function<bool()>& approve) {
   if (FileError error = CreateFile(temporary, content, mode);
-      error.number != 0 || (approve && !approve())) {
+      error.error_number != 0 || (approve && !approve())) {
     return error;
   }
   if (::rename(temporary.c_str(), path.c_str()) != 0) {

@@ -33,16 +33,16 @@ class FileDescriptor {
 };
 
 /// Reads to the end of the input, up to `max_bytes`. Returns kOther if a read fails.
-[[nodiscard]] Result<std::string> ReadAll(int descriptor, std::size_t most);
+[[nodiscard]] Result<std::string> ReadAll(int descriptor, std::size_t max_bytes);
 /// Like ReadAll, but once it has some bytes it waits for more only until 20 ms after the call.
-[[nodiscard]] Result<std::string> ReadSome(int descriptor, std::size_t most);
+[[nodiscard]] Result<std::string> ReadSome(int descriptor, std::size_t max_bytes);
 
 /// A failed system call. Each caller builds its own message from it.
 struct FileError {
   enum class Step { kNone, kCreate, kWrite, kRename, kSyncDirectory };
 
   Step step = Step::kNone;  ///< The step that failed. After kCreate, no file was created.
-  int number = 0;           ///< The errno, or 0 if nothing failed.
+  int error_number = 0;     ///< The errno, or 0 if nothing failed.
   std::string action = {};  ///< Fits "could not <action> <path>".
   std::string path = {};
   std::string_view advice = {};
@@ -54,7 +54,7 @@ struct FileError {
 /// some network shares.
 [[nodiscard]] FileError SyncDirectory(const std::string& path);
 /// Makes the directory entry of a new or renamed file or folder durable. Ignores errors.
-void SyncName(const std::string& path);
+void SyncParentDirectory(const std::string& path);
 /// Creates, writes and syncs a new file. `mode` overrides the umask; the default is owner-only.
 [[nodiscard]] FileError CreateFile(const std::string& path, std::string_view content,
                                    std::optional<mode_t> mode);

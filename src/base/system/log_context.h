@@ -12,17 +12,17 @@
 namespace cairn::system {
 
 /// Tags the lines that this thread logs in this scope with nodes. Ignores invalid ids, such as 0.
-class LogPeer {
+class ScopedLogPeers {
  public:
-  LogPeer(std::initializer_list<NodeId> nodes) : outer_(current_) {
+  ScopedLogPeers(std::initializer_list<NodeId> nodes) : outer_(current_) {
     current_ = 0;
     for (const NodeId node : nodes) {
       current_ |= node >= 1 && node <= kMaxNodes ? 1U << node : 0;
     }
   }
-  ~LogPeer() { current_ = outer_; }
-  LogPeer(const LogPeer&) = delete;
-  LogPeer& operator=(const LogPeer&) = delete;
+  ~ScopedLogPeers() { current_ = outer_; }
+  ScopedLogPeers(const ScopedLogPeers&) = delete;
+  ScopedLogPeers& operator=(const ScopedLogPeers&) = delete;
 
   /// Returns the nodes of this thread's innermost scope, with bit i set for node i.
   [[nodiscard]] static std::uint32_t current() { return current_; }
@@ -40,12 +40,12 @@ enum class Emphasis : std::uint8_t {
 };
 
 /// Sets the emphasis of the info lines that this thread logs in this scope.
-class LogEmphasis {
+class ScopedLogEmphasis {
  public:
-  explicit LogEmphasis(Emphasis emphasis) : outer_(std::exchange(current_, emphasis)) {}
-  ~LogEmphasis() { current_ = outer_; }
-  LogEmphasis(const LogEmphasis&) = delete;
-  LogEmphasis& operator=(const LogEmphasis&) = delete;
+  explicit ScopedLogEmphasis(Emphasis emphasis) : outer_(std::exchange(current_, emphasis)) {}
+  ~ScopedLogEmphasis() { current_ = outer_; }
+  ScopedLogEmphasis(const ScopedLogEmphasis&) = delete;
+  ScopedLogEmphasis& operator=(const ScopedLogEmphasis&) = delete;
 
   [[nodiscard]] static Emphasis current() { return current_; }
 

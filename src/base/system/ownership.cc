@@ -10,7 +10,7 @@
 
 namespace cairn::system {
 
-bool IsOfAStranger(const std::string& path) {
+bool IsUntrustedPath(const std::string& path) {
   struct stat file{};
   struct stat folder{};
   return ::lstat(path.c_str(), &file) == 0 && file.st_uid != 0 && file.st_uid != ::geteuid() &&
@@ -18,7 +18,7 @@ bool IsOfAStranger(const std::string& path) {
          (folder.st_mode & S_IWOTH) != 0;
 }
 
-void GiveToFolderOwner(const std::string& path) {
+void ChownToFolderOwner(const std::string& path) {
   // fstat and fchownat share a descriptor, so the user can't swap the folder between them.
   const std::filesystem::path file(path);
   const FileDescriptor folder(::open(file.parent_path().c_str(), O_PATH | O_CLOEXEC));
@@ -34,8 +34,8 @@ std::error_code CreateDirectoriesForOwner(const std::string& path) {
   std::filesystem::path folder;
   for (const std::filesystem::path& name : std::filesystem::path(path)) {
     if (folder /= name; !error && std::filesystem::create_directory(folder, error)) {
-      GiveToFolderOwner(folder);
-      SyncName(folder);
+      ChownToFolderOwner(folder);
+      SyncParentDirectory(folder);
     }
   }
   return error;

@@ -10,25 +10,28 @@
 
 namespace cairn::system {
 
-Progress::Progress(std::ostream* terminal, Micros every)
-    : terminal_(terminal), every_(every), next_(MonotonicNow() + every) {}
+ProgressLine::ProgressLine(std::ostream* terminal, Micros interval)
+    : terminal_(terminal), interval_(interval), next_redraw_(MonotonicNow() + interval) {}
 
-Progress::~Progress() { Erase(); }
+ProgressLine::~ProgressLine() { Erase(); }
 
-std::ostream* Progress::Terminal() { return ::isatty(STDERR_FILENO) == 1 ? &std::cerr : nullptr; }
+std::ostream* ProgressLine::Terminal() {
+  return ::isatty(STDERR_FILENO) == 1 ? &std::cerr : nullptr;
+}
 
-void Progress::Show(std::uint64_t done, std::uint64_t all,
-                    const std::function<std::string()>& line) {
-  if (terminal_ == nullptr || MonotonicNow() < next_) {
+void ProgressLine::Show(std::uint64_t done, std::uint64_t total,
+                        const std::function<std::string()>& line) {
+  if (terminal_ == nullptr || MonotonicNow() < next_redraw_) {
     return;
   }
-  const std::string part = all == 0 ? "" : std::to_string(std::min(done, all) * 100 / all) + "%: ";
-  *terminal_ << "\r" + part + line() + "\x1b[K" << std::flush;
-  next_ = MonotonicNow() + every_;
+  const std::string percent =
+      total == 0 ? "" : std::to_string(std::min(done, total) * 100 / total) + "%: ";
+  *terminal_ << "\r" + percent + line() + "\x1b[K" << std::flush;
+  next_redraw_ = MonotonicNow() + interval_;
   shown_ = true;
 }
 
-void Progress::Erase() {
+void ProgressLine::Erase() {
   if (std::exchange(shown_, false)) {
     *terminal_ << "\r\x1b[K" << std::flush;
   }

@@ -10,25 +10,25 @@
 
 namespace cairn::system {
 
-class Progress {
+class ProgressLine {
  public:
   /// Does not own `terminal`. If it is null, nothing is shown.
-  explicit Progress(std::ostream* terminal, Micros every = kSecond / 4);
+  explicit ProgressLine(std::ostream* terminal, Micros interval = kSecond / 4);
   /// Erases the line.
-  ~Progress();
-  Progress(const Progress&) = delete;
-  Progress& operator=(const Progress&) = delete;
+  ~ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
 
   /// Returns standard error if it is a terminal, otherwise null.
   [[nodiscard]] static std::ostream* Terminal();
   /// Redraws the line, and calls `line`, at most once per interval. No percentage if `total` is 0.
-  void Show(std::uint64_t done, std::uint64_t all, const std::function<std::string()>& line);
+  void Show(std::uint64_t done, std::uint64_t total, const std::function<std::string()>& line);
   void Erase();
 
  private:
   std::ostream* terminal_;
-  Micros every_;
-  Micros next_;
+  Micros interval_;
+  Micros next_redraw_;
   bool shown_ = false;
 };
 

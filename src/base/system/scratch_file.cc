@@ -37,7 +37,7 @@ int ReadAt(int fd, std::uint64_t offset, std::span<char> buffer) {
   return 0;
 }
 
-Status ScratchFile::Failure(const char* what, int error) const {
+Status ScratchFile::IoError(const char* what, int error) const {
   return {error == ENOSPC || error == EDQUOT ? Code::kFull : Code::kOther,
           std::string("could not ") + what + " a temporary file in " + folder_ + ": " +
               std::generic_category().message(error)};
@@ -52,7 +52,7 @@ Status ScratchFile::Open() {
       ::unlink(path.c_str());
     }
   }
-  return file_.valid() ? Status::Ok() : Failure("make", errno);
+  return file_.valid() ? Status::Ok() : IoError("make", errno);
 }
 
 Status ScratchFile::Append(std::string_view bytes) {
@@ -63,18 +63,18 @@ Status ScratchFile::Append(std::string_view bytes) {
 Status ScratchFile::Flush() {
   CAIRN_RETURN_IF_ERROR(file_.valid() ? Status::Ok() : Open());
   if (struct statvfs disk{}; ::fstatvfs(file_.get(), &disk) == 0 &&
-                             disk.f_bavail * disk.f_frsize < spared_ + pending_.size()) {
+                             disk.f_bavail * disk.f_frsize < reserve_bytes_ + pending_.size()) {
     return Status::Full(folder_ + " has no space for a temporary file of more than " +
                         std::to_string(written_ >> 20) + " MiB, beside " +
-                        std::to_string(spared_ >> 20) + " MiB that stay free");
+                        std::to_string(reserve_bytes_ >> 20) + " MiB that stay free");
   }
   if (const int error = WriteAt(file_.get(), pending_, written_); error != 0) {
-    return Failure("write", error);
+    return IoError("write", error);
   }
   // Start writeback, because gigabytes of dirty pages would delay other syncs on this disk.
   constexpr unsigned kFlags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
   if (::sync_file_range(file_.get(), 0, 0, kFlags) != 0 && (errno == EIO || errno == ENOSPC)) {
-    return Failure("write", errno);
+    return IoError("write", errno);
   }
   written_ += pending_.size();
   pending_.clear();
@@ -86,7 +86,7 @@ Status ScratchFile::Read(std::uint64_t offset, std::span<char> buffer) const {
   const std::size_t in_file =
       std::min<std::uint64_t>(buffer.size(), written_ - std::min(offset, written_));
   if (const int error = ReadAt(file_.get(), offset, buffer.first(in_file)); error != 0) {
-    return Failure("read", error);
+    return IoError("read", error);
   }
   if (in_file < buffer.size()) {
     pending_.copy(buffer.data() + in_file, buffer.size() - in_file, offset + in_file - written_);

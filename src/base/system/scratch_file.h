@@ -17,8 +17,8 @@ namespace cairn::system {
 class ScratchFile {
  public:
   /// Always leaves `reserve_bytes` free on the disk that holds `folder`.
-  ScratchFile(std::string folder, std::uint64_t spared)
-      : folder_(std::move(folder)), spared_(spared) {}
+  ScratchFile(std::string folder, std::uint64_t reserve_bytes)
+      : folder_(std::move(folder)), reserve_bytes_(reserve_bytes) {}
 
   /// Returns kFull if the disk lacks space, or kOther if the file can't be created or written.
   [[nodiscard]] Status Append(std::string_view bytes);
@@ -29,10 +29,10 @@ class ScratchFile {
  private:
   Status Open();
   Status Flush();
-  [[nodiscard]] Status Failure(const char* what, int error) const;
+  [[nodiscard]] Status IoError(const char* what, int error) const;
 
   const std::string folder_;
-  const std::uint64_t spared_;
+  const std::uint64_t reserve_bytes_;
   FileDescriptor file_;
   std::uint64_t written_ = 0;
   std::string pending_;  // Appended, but not yet written to the file.

@@ -13,7 +13,7 @@ Worker::~Worker() {
   }
   {
     const std::lock_guard lock(mutex_);
-    stops_ = true;
+    stopping_ = true;
   }
   changed_.notify_all();
   thread_.join();
@@ -38,7 +38,7 @@ void Worker::Post(std::function<void()> job) {
   changed_.notify_all();
 }
 
-void Worker::Await() {
+void Worker::WaitIdle() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return jobs_.empty(); });
 }
@@ -51,8 +51,8 @@ bool Worker::IsBusy() const {
 void Worker::Run() {
   std::unique_lock lock(mutex_);
   for (;;) {
-    changed_.wait(lock, [this] { return stops_ || !jobs_.empty(); });
-    if (stops_) {
+    changed_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    if (stopping_) {
       return;
     }
     std::function<void()> job = std::exchange(jobs_.front(), nullptr);

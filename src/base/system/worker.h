@@ -24,7 +24,7 @@ class Worker {
   /// and throws std::system_error if that fails.
   void Post(std::function<void()> job);
   /// Waits until every job has finished.
-  void Await();
+  void WaitIdle();
   /// Returns true while a job is queued or running. After false, the jobs' writes are visible.
   [[nodiscard]] bool IsBusy() const;
   [[nodiscard]] bool started() const { return thread_.joinable(); }
@@ -35,7 +35,7 @@ class Worker {
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::function<void()>> jobs_;  // A running job leaves an empty entry at the front.
-  bool stops_ = false;
+  bool stopping_ = false;
   std::thread thread_;
 };
 

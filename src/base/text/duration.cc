@@ -23,7 +23,7 @@ constexpr std::array<DurationUnit, 5> kDurationUnits = {{{"d", 86'400 * kSecond}
 }  // namespace
 
 std::optional<Micros> ParseDuration(std::string_view text) {
-  constexpr std::string_view kOfNumbers = "0123456789.";
+  constexpr std::string_view kNumberChars = "0123456789.";
   const auto take = [&text](std::size_t size) {
     const std::string_view front = text.substr(0, size);
     text.remove_prefix(front.size());
@@ -32,8 +32,8 @@ std::optional<Micros> ParseDuration(std::string_view text) {
   double micros = 0;
   auto unit = kDurationUnits.begin();
   do {
-    const std::string_view digits = take(text.find_first_not_of(kOfNumbers));
-    unit = std::ranges::find(unit, kDurationUnits.end(), take(text.find_first_of(kOfNumbers)),
+    const std::string_view digits = take(text.find_first_not_of(kNumberChars));
+    unit = std::ranges::find(unit, kDurationUnits.end(), take(text.find_first_of(kNumberChars)),
                              &DurationUnit::name);
     double count = 0;
     const char* const end = digits.data() + digits.size();

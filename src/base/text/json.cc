@@ -5,14 +5,14 @@
 
 namespace cairn::text {
 
-Json BytesJson(std::string_view bytes) {
+Json BytesToJson(std::string_view bytes) {
   if (text::IsUtf8(bytes)) {
     return std::string(bytes);
   }
   return Json{{"base64", text::Base64(bytes)}};
 }
 
-std::optional<std::string> BytesOf(const Json& json) {
+std::optional<std::string> BytesFromJson(const Json& json) {
   if (json.is_string()) {
     return json.get<std::string>();
   }
@@ -32,7 +32,7 @@ std::string Dump(const Json& json) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < 0xA0 && escaped.ends_with('\xc2')) {
       escaped.pop_back();
-      escaped += "\\u00" + HexOf({&c, 1});
+      escaped += "\\u00" + HexEncode({&c, 1});
     } else {
       escaped.push_back(c);
     }

@@ -11,9 +11,9 @@ namespace cairn::text {
 
 using Json = nlohmann::ordered_json;
 
-[[nodiscard]] Json BytesJson(std::string_view bytes);
+[[nodiscard]] Json BytesToJson(std::string_view bytes);
 /// Reverses BytesToJson. Returns nullopt for a value of any other shape.
-[[nodiscard]] std::optional<std::string> BytesOf(const Json& json);
+[[nodiscard]] std::optional<std::string> BytesFromJson(const Json& json);
 /// Serializes the value on one line. Never throws, even for strings that are not UTF-8.
 [[nodiscard]] std::string Dump(const Json& json);
 

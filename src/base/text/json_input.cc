@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 
 namespace cairn::text {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 /// Builds a value from the parser's events. nlohmann's own builder takes quadratic time for a large
 /// object, and with a callback also for a long list of objects.
 struct JsonBuilder final : nlohmann::json_sax<Json> {
-  JsonBuilder(Json* root, std::size_t most) : next(root), most_values(most) {}
+  JsonBuilder(Json* root, std::size_t limit) : next(root), max_values(limit) {}
 
   bool null() override { return Add(nullptr); }
   bool boolean(bool value) override { return Add(value); }
@@ -25,23 +25,23 @@ struct JsonBuilder final : nlohmann::json_sax<Json> {
   bool start_object(std::size_t /*size*/) override { return Add(Json::object()); }
   bool start_array(std::size_t /*size*/) override { return Add(Json::array()); }
   bool key(string_t& name) override {
-    next = &open.back()->get_ref<Json::object_t&>().emplace_back(std::move(name), nullptr).second;
+    next = &stack.back()->get_ref<Json::object_t&>().emplace_back(std::move(name), nullptr).second;
     return true;
   }
   bool end_object() override {
     std::vector<std::string_view> names;
-    names.reserve(open.back()->size());
-    for (const auto& field : open.back()->get_ref<Json::object_t&>()) {
+    names.reserve(stack.back()->size());
+    for (const auto& field : stack.back()->get_ref<Json::object_t&>()) {
       names.emplace_back(field.first);
     }
     std::ranges::sort(names);
-    const auto twice = std::ranges::adjacent_find(names);
-    return twice == names.end()
-               ? end_array()
-               : Fail("the field " + QuoteUnlessSecret(*twice) + " appears twice in one object");
+    const auto duplicate = std::ranges::adjacent_find(names);
+    return duplicate == names.end() ? end_array()
+                                    : Fail("the field " + QuoteUnlessSecret(*duplicate) +
+                                           " appears twice in one object");
   }
   bool end_array() override {
-    open.pop_back();
+    stack.pop_back();
     return true;
   }
   bool parse_error(std::size_t position, const std::string& /*token*/,
@@ -49,49 +49,49 @@ struct JsonBuilder final : nlohmann::json_sax<Json> {
     // Strip the position before the library's description and the copy of the input after it.
     std::string_view what = error.what();
     what = what.substr(0, std::min(what.find("; last read"), what.find(" parsing '")));
-    wrong_at = position - 1;
+    error_offset = position - 1;
     const std::size_t dash = what.find(" - ");
     return Fail(std::string(what.substr(dash == what.npos ? what.find("] ") + 2 : dash + 3)));
   }
 
   bool Add(Json value) {
-    if (!open.empty() && open.back()->is_array()) {
-      next = &open.back()->emplace_back();
+    if (!stack.empty() && stack.back()->is_array()) {
+      next = &stack.back()->emplace_back();
     }
     *next = std::move(value);
     if (next->is_structured()) {
-      open.push_back(next);
+      stack.push_back(next);
     }
-    if (open.size() > kMaxJsonDepth) {
+    if (stack.size() > kMaxJsonDepth) {
       return Fail("it is more than " + std::to_string(kMaxJsonDepth) + " levels deep");
     }
-    return ++values <= most_values ||
-           Fail("it has more than " + std::to_string(most_values) + " values");
+    return ++values <= max_values ||
+           Fail("it has more than " + std::to_string(max_values) + " values");
   }
   bool Fail(std::string reason) {
-    why = std::move(reason);
+    error_message = std::move(reason);
     return false;
   }
 
   Json* next;  // Receives the next value, except in a list.
-  std::vector<Json*> open;
-  std::size_t most_values;
+  std::vector<Json*> stack;
+  std::size_t max_values;
   std::size_t values = 0;
-  std::size_t wrong_at = 0;
-  std::string why;
+  std::size_t error_offset = 0;
+  std::string error_message;
 };
 
 }  // namespace
 
-Result<Json> ParseJson(std::string_view text, std::size_t* wrong_at, std::size_t most_values) {
+Result<Json> ParseJson(std::string_view text, std::size_t* error_offset, std::size_t max_values) {
   Json root;
-  JsonBuilder builder(&root, most_values);
+  JsonBuilder builder(&root, max_values);
   if (Json::sax_parse(text, &builder)) {
     return root;
   }
   // An error at the end of the text points just past its last character.
-  *wrong_at = std::min(builder.wrong_at, text.find_last_not_of(" \t\n") + 1);
-  return Status::Usage("invalid JSON: " + builder.why);
+  *error_offset = std::min(builder.error_offset, text.find_last_not_of(" \t\n") + 1);
+  return Status::Usage("invalid JSON: " + builder.error_message);
 }
 
 }  // namespace cairn::text

@@ -16,7 +16,7 @@ inline constexpr std::size_t kMaxJsonDepth = 512;
 /// Returns kUsage if the text is not JSON, is too deep, repeats a field in an object, or has more
 /// than `max_values` values. `error_offset` receives a syntax error's offset, or 0 for the others.
 [[nodiscard]] Result<Json> ParseJson(
-    std::string_view text, std::size_t* wrong_at,
-    std::size_t most_values = std::numeric_limits<std::size_t>::max());
+    std::string_view text, std::size_t* error_offset,
+    std::size_t max_values = std::numeric_limits<std::size_t>::max());
 
 }  // namespace cairn::text

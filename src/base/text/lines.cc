@@ -5,16 +5,16 @@
 namespace cairn::text {
 namespace {
 
-constexpr std::string_view kMark = "\xef\xbb\xbf";
+constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr std::string_view kSpaces = " \t\r\n";
 
-Result<std::string> Join(std::string_view bytes, bool bare) {
+Result<std::string> RejoinLines(std::string_view bytes, bool trim) {
   LineReader reader(bytes);
   std::string text;
   while (const std::optional<Line> line = reader.Next()) {
-    text.append(bare ? Trim(line->text) : line->text).push_back('\n');
+    text.append(trim ? Trim(line->text) : line->text).push_back('\n');
   }
-  if (bare) {
+  if (trim) {
     text = std::string(Trim(text));
     text += text.empty() ? "" : "\n";
   }
@@ -28,12 +28,12 @@ LineReader::LineReader(std::string_view bytes) {
   Add({});
 }
 
-void LineReader::Add(std::string_view piece) {
-  at_end_ = piece.empty();
+void LineReader::Add(std::string_view chunk) {
+  at_end_ = chunk.empty();
   text_.erase(0, begin_);
   searched_ -= begin_;
   begin_ = 0;
-  text_ += piece;
+  text_ += chunk;
 }
 
 std::optional<Line> LineReader::Next() {
@@ -65,7 +65,7 @@ std::optional<Line> LineReader::Next() {
   }
   begin_ = searched_ = std::min(searched_ + 1, text_.size());
   // Concatenated files can have a byte order mark on any line.
-  line.remove_prefix(line.starts_with(kMark) ? kMark.size() : 0);
+  line.remove_prefix(line.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
   return Line{line.substr(0, line.find_last_not_of('\r') + 1), ++number_};
 }
 
@@ -76,8 +76,8 @@ std::string_view Trim(std::string_view text) {
 
 bool IsComment(std::string_view line) { return Trim(line).starts_with('#'); }
 
-Result<std::string> PlainText(std::string_view bytes) { return Join(bytes, false); }
+Result<std::string> NormalizeLines(std::string_view bytes) { return RejoinLines(bytes, false); }
 
-Result<std::string> BareText(std::string_view bytes) { return Join(bytes, true); }
+Result<std::string> TrimLines(std::string_view bytes) { return RejoinLines(bytes, true); }
 
 }  // namespace cairn::text

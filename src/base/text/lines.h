@@ -32,7 +32,7 @@ class LineReader {
   void SetLimit(std::size_t line_bytes) { limit_ = line_bytes; }
 
   /// Appends input. An empty chunk marks the end of the input.
-  void Add(std::string_view piece);
+  void Add(std::string_view chunk);
   /// Returns the next line, valid until the next Add, or nullopt if ended() or out of input.
   std::optional<Line> Next();
 
@@ -58,10 +58,10 @@ class LineReader {
 [[nodiscard]] bool IsComment(std::string_view line);
 
 /// Returns the text with every line ending in LF, or the error of LineReader.
-[[nodiscard]] Result<std::string> PlainText(std::string_view bytes);
+[[nodiscard]] Result<std::string> NormalizeLines(std::string_view bytes);
 /// Like NormalizeLines, but also trims each line and drops leading and trailing blank lines. For
 /// formats without such whitespace, such as proofs, which pass unchanged. Verify signatures on the
 /// result, and show or store only the result.
-[[nodiscard]] Result<std::string> BareText(std::string_view bytes);
+[[nodiscard]] Result<std::string> TrimLines(std::string_view bytes);
 
 }  // namespace cairn::text

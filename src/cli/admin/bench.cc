@@ -17,18 +17,18 @@
 #include "base/text/text.h"
 #include "cli/invocation.h"
 #include "cli/load/report.h"
-#include "cli/locks/end_signal.h"
+#include "cli/locks/interrupt.h"
 #include "cli/render/summary.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kDefaultConnections = 10;
-constexpr std::size_t kMostConnections = 1024;
-constexpr double kLongestSeconds = 86'400;
-constexpr int kMostRuns = 1000;
+constexpr std::size_t kMaxBenchConnections = 1024;
+constexpr double kMaxBenchSeconds = 86'400;
+constexpr int kMaxBenchRuns = 1000;
 /// Enough to fill blocks of the largest size.
 constexpr std::uint32_t kFillClients = 512;
 constexpr char kBenchInterrupted[] =
@@ -48,14 +48,14 @@ Micros CpuTime() {
   return micros(usage.ru_utime) + micros(usage.ru_stime);
 }
 
-load::LoadOp OpOf(const std::string& op) {
+load::LoadOp ParseLoadOp(const std::string& op) {
   return op == "get" ? load::LoadOp::kGet : op == "mix" ? load::LoadOp::kMix : load::LoadOp::kPut;
 }
 
-Result<NodeId> ParseNode(const std::string& word, const config::Cluster& cluster) {
+Result<NodeId> ParseNode(const std::string& node_arg, const config::Cluster& cluster) {
   NodeId id = 0;
-  const char* end = word.data() + word.size();
-  const auto [stop, error] = std::from_chars(word.data(), end, id);
+  const char* end = node_arg.data() + node_arg.size();
+  const auto [stop, error] = std::from_chars(node_arg.data(), end, id);
   if (error == std::errc{} && stop == end && cluster.Find(id) != nullptr) {
     return id;
   }
@@ -64,7 +64,7 @@ Result<NodeId> ParseNode(const std::string& word, const config::Cluster& cluster
   for (const config::NodeAddress& node : cluster.nodes) {
     known.push_back(node.id);
   }
-  return Status::Usage("--node " + word + ": there is no such node; the cluster has " +
+  return Status::Usage("--node " + node_arg + ": there is no such node; the cluster has " +
                        (known.size() == 1 ? "node " : "nodes ") + text::JoinWords(known) +
                        ". You can also write --node leader or --node all");
 }
@@ -78,15 +78,15 @@ Result<NodeId> FindLeader(const Summary& summary) {
 
 class Bench {
  public:
-  Bench(const BenchCommand& command, const GlobalOptions& global, const Streams& streams)
-      : command_(command), json_(global.json), streams_(streams), global_(global) {}
+  Bench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams)
+      : args_(args), json_(global.json), streams_(streams), global_(global) {}
 
   Status Prepare();
   /// Executes all runs. Returns an error if --fill fails or a run can't start.
   Status Run();
   /// Deletes the key space if a run has written to it, unless --keep is set.
   Status DeleteKeys();
-  [[nodiscard]] Code worst() const { return worst_; }
+  [[nodiscard]] Code last_error() const { return last_error_; }
 
  private:
   Status RunSeries(const load::LoadOptions& options);
@@ -96,52 +96,54 @@ class Bench {
   Status Fill(load::LoadOptions options);
   void Print(const load::BenchRun& run);
 
-  BenchCommand command_;
+  BenchArgs args_;
   bool json_;
   Streams streams_;
   GlobalOptions global_;
-  config::Cluster file_;
+  config::Cluster cluster_file_;
   config::Cluster cluster_;  // cluster_file_, with the current members as its nodes
   load::LoadOptions options_;
-  bool progress_ = false;
+  bool show_progress_ = false;
   bool has_written_ = false;
-  Code worst_ = Code::kOk;
+  Code last_error_ = Code::kOk;
 };
 
 Status Bench::Prepare() {
-  Result<config::Cluster> loaded = ClusterOf(global_);
+  Result<config::Cluster> loaded = LoadClientCluster(global_);
   CAIRN_RETURN_IF_ERROR(loaded.status());
-  const Result<Micros> timeout = TimeoutOf(global_);
+  const Result<Micros> timeout = ResolveTimeout(global_);
   CAIRN_RETURN_IF_ERROR(timeout.status());
-  file_ = std::move(loaded).value();
-  client::Client asker(file_, {.timeout = timeout.value()}, streams_.environment(file_));
-  const Summary summary = Summarize(asker.StatusOfAll());
-  cluster_ = client::WithMembers(asker);
+  cluster_file_ = std::move(loaded).value();
+  client::Client client(cluster_file_, {.timeout = timeout.value()},
+                        streams_.environment(cluster_file_));
+  const Summary summary = Summarize(client.StatusOfAll());
+  cluster_ = client::ClusterWithCurrentMembers(client);
   Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
   CAIRN_RETURN_IF_ERROR(options.status());
   options_ = std::move(options).value();
-  progress_ = streams_.err == &std::cerr && isatty(STDERR_FILENO) == 1;
+  show_progress_ = streams_.err == &std::cerr && isatty(STDERR_FILENO) == 1;
   return Status::Ok();
 }
 
 Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summary) const {
   load::LoadOptions options;
-  options.op = OpOf(command_.op);
-  options.rate = command_.rate;
-  options.keys = command_.keys;
-  options.value_size = command_.value_size;
-  options.warmup = ToMicros(command_.warmup);
-  options.duration = ToMicros(command_.seconds);
+  options.op = ParseLoadOp(args_.op);
+  options.rate = args_.rate;
+  options.keys = args_.keys;
+  options.value_size = args_.value_size;
+  options.warmup = ToMicros(args_.warmup);
+  options.duration = ToMicros(args_.seconds);
   options.timeout = timeout;
   net::RaiseFileLimit();  // Each connection takes four descriptors.
-  for (const std::string& word : command_.nodes) {
-    if (word == "all") {
+  for (const std::string& node_arg : args_.nodes) {
+    if (node_arg == "all") {
       for (const config::NodeAddress& node : cluster_.nodes) {
         options.nodes.push_back(node.id);
       }
       continue;
     }
-    const Result<NodeId> node = word == "leader" ? FindLeader(summary) : ParseNode(word, cluster_);
+    const Result<NodeId> node =
+        node_arg == "leader" ? FindLeader(summary) : ParseNode(node_arg, cluster_);
     CAIRN_RETURN_IF_ERROR(node.status());
     options.nodes.push_back(node.value());
   }
@@ -149,17 +151,17 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
 }
 
 Status Bench::Run() {
-  if (command_.fill) {
+  if (args_.fill) {
     CAIRN_RETURN_IF_ERROR(Fill(options_));
   }
   if (!json_) {
-    *streams_.out << load::BenchHeading() << std::flush;
+    *streams_.out << load::FormatBenchHeading() << std::flush;
   }
-  for (const std::uint32_t clients : command_.clients) {
+  for (const std::uint32_t clients : args_.clients) {
     load::LoadOptions options = options_;
     options.clients = clients;
-    options.connections = command_.connections != 0
-                              ? command_.connections
+    options.connections = args_.connections != 0
+                              ? args_.connections
                               : std::min<std::size_t>(kDefaultConnections, clients);
     CAIRN_RETURN_IF_ERROR(RunSeries(options));
   }
@@ -167,14 +169,15 @@ Status Bench::Run() {
 }
 
 Status Bench::DeleteKeys() {
-  if (!has_written_ || command_.keep) {
+  if (!has_written_ || args_.keep) {
     return Status::Ok();
   }
   std::string first;
   std::string last;
-  load::LoadWork::SetKey(0, &first);
-  load::LoadWork::SetKey(command_.keys - 1, &last);
-  client::Client client(file_, {.timeout = options_.timeout}, streams_.environment(file_));
+  load::Workload::SetKey(0, &first);
+  load::Workload::SetKey(args_.keys - 1, &last);
+  client::Client client(cluster_file_, {.timeout = options_.timeout},
+                        streams_.environment(cluster_file_));
   ops::DeleteRange op(client.FreshSession(), {.keys = {first, api::KeyAfter(last)}},
                       client.PatientTerms());
   const client::OperationResult result = client.Drive(op, [] { return true; });
@@ -187,14 +190,14 @@ Status Bench::DeleteKeys() {
 
 Status Bench::RunSeries(const load::LoadOptions& options) {
   std::vector<load::BenchRun> runs;
-  for (int number = 1; number <= command_.runs; ++number) {
-    Result<load::BenchRun> run = RunOnce(command_.op, options, number);
+  for (int number = 1; number <= args_.runs; ++number) {
+    Result<load::BenchRun> run = RunOnce(args_.op, options, number);
     CAIRN_RETURN_IF_ERROR(run.status());
     Print(run.value());
     runs.push_back(std::move(run).value());
   }
   if (runs.size() > 1 && !json_) {
-    *streams_.out << load::BenchMedian(runs) << std::flush;
+    *streams_.out << load::FormatBenchMedian(runs) << std::flush;
   }
   return Status::Ok();
 }
@@ -209,24 +212,25 @@ Status Bench::Fill(load::LoadOptions options) {
   CAIRN_RETURN_IF_ERROR(run.status());
   *streams_.err << "put " << text::Plural(run->result.operations, "key") << ", "
                 << static_cast<std::uint64_t>(run->result.Throughput()) << " per second\n"
-                << load::BenchRemarks(run.value());
-  const Code worst = run->result.WorstError();
-  return worst == Code::kOk ? Status::Ok() : Status(worst, "--fill could not write every key");
+                << load::FormatBenchRemarks(run.value());
+  const Code error = run->result.MostFrequentError();
+  return error == Code::kOk ? Status::Ok() : Status(error, "--fill could not write every key");
 }
 
 Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOptions& options,
                                       int number) {
   load::BenchRun run{op, options, number, {}, 0};
-  load::Load load(cluster_, options, streams_.environment(file_));
-  const auto say = [&](const load::LoadProgress& progress) {
-    *streams_.err << "\r\x1b[K" << load::BenchProgress(run, progress) << std::flush;
+  load::LoadGenerator load(cluster_, options, streams_.environment(cluster_file_));
+  const auto show_progress = [&](const load::LoadProgress& progress) {
+    *streams_.err << "\r\x1b[K" << load::FormatBenchProgress(run, progress) << std::flush;
   };
   const Micros cpu = CpuTime();
-  const auto began = std::chrono::steady_clock::now();
-  Result<load::LoadResult> result = load.Run(progress_ ? load::Load::OnProgress(say) : nullptr);
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  run.cpu = static_cast<double>(CpuTime() - cpu) / 1e6 / std::max(took.count(), 1e-6);
-  if (progress_) {
+  const auto start_time = std::chrono::steady_clock::now();
+  Result<load::LoadResult> result =
+      load.Run(show_progress_ ? load::LoadGenerator::ProgressCallback(show_progress) : nullptr);
+  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - start_time;
+  run.cpu = static_cast<double>(CpuTime() - cpu) / 1e6 / std::max(elapsed.count(), 1e-6);
+  if (show_progress_) {
     *streams_.err << "\r\x1b[K" << std::flush;
   }
   CAIRN_RETURN_IF_ERROR(result.status());
@@ -239,22 +243,22 @@ void Bench::Print(const load::BenchRun& run) {
   if (json_) {
     *streams_.out << text::Dump(load::BenchJson(run)) << "\n";
   } else {
-    *streams_.out << load::BenchRow(run);
+    *streams_.out << load::FormatBenchRow(run);
   }
   streams_.out->flush();
-  *streams_.err << load::BenchRemarks(run);
-  if (const Code code = run.result.WorstError(); code != Code::kOk) {
-    worst_ = code;
+  *streams_.err << load::FormatBenchRemarks(run);
+  if (const Code code = run.result.MostFrequentError(); code != Code::kOk) {
+    last_error_ = code;
   }
 }
 
 }  // namespace
 
-int RunBench(const BenchCommand& command, const GlobalOptions& global, const Streams& streams) {
-  Bench bench(command, global, streams);
+int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams) {
+  Bench bench(args, global, streams);
   Status status = bench.Prepare();
   if (status.ok()) {
-    SayAtEnd(kBenchInterrupted);
+    PrintOnInterrupt(kBenchInterrupted);
     status = bench.Run();
   }
   const Status deleted = bench.DeleteKeys();
@@ -262,57 +266,57 @@ int RunBench(const BenchCommand& command, const GlobalOptions& global, const Str
     *streams.err << "cairn bench: " << deleted.message() << "\n";
   }
   if (!status.ok()) {
-    return Refuse(streams, global.json, "bench", status);
+    return ReportError(streams, global.json, "bench", status);
   }
-  const int code = Written(streams, bench.worst());
+  const int code = FinishOutput(streams, bench.last_error());
   return code == 0 && !deleted.ok() ? kExitApplied : code;
 }
 
-void AddBench(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
-  auto command = std::make_shared<BenchCommand>();
-  CLI::App* verb = app->add_subcommand(
+void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams) {
+  auto args = std::make_shared<BenchArgs>();
+  CLI::App* app = parent->add_subcommand(
       "bench", "Measure a running cluster; it writes and then deletes keys that begin with bench-");
-  AddGlobalOptions(verb, global);
-  verb->add_option("--op", command->op,
-                   "the operation; gets are linearizable, and mix is half of each (default: put)")
+  AddGlobalOptions(app, global);
+  app->add_option("--op", args->op,
+                  "the operation; gets are linearizable, and mix is half of each (default: put)")
       ->check(CLI::IsMember({"put", "get", "mix"}))
       ->type_name("OP");
-  verb->add_option("--clients", command->clients,
-                   "concurrent clients; several numbers are measured in turn (default: 16)")
+  app->add_option("--clients", args->clients,
+                  "concurrent clients; several numbers are measured in turn (default: 16)")
       ->delimiter(',')
       ->check(CLI::Range(1U, load::kMaxLoadClients))
       ->type_name("N[,N...]");
-  verb->add_option("--connections", command->connections,
-                   "connections that the clients share (default: 10, at most one each)")
-      ->check(CLI::Range(std::size_t{1}, kMostConnections))
+  app->add_option("--connections", args->connections,
+                  "connections that the clients share (default: 10, at most one each)")
+      ->check(CLI::Range(std::size_t{1}, kMaxBenchConnections))
       ->type_name("N");
-  verb->add_option("--node", command->nodes,
-                   "send to these nodes, to `all`, or to the `leader` (default: leader)")
+  app->add_option("--node", args->nodes,
+                  "send to these nodes, to `all`, or to the `leader` (default: leader)")
       ->delimiter(',')
       ->type_name("N[,N...]");
-  verb->add_option("--rate", command->rate,
-                   "operations per second, timed from when each is due (default: each client "
-                   "sends the next when it has its answer)")
+  app->add_option("--rate", args->rate,
+                  "operations per second, timed from when each is due (default: each client "
+                  "sends the next when it has its answer)")
       ->check(CLI::Range(0.001, 1e7))
       ->type_name("R");
-  verb->add_option("--keys", command->keys, "size of the key space (default: 100000)")
+  app->add_option("--keys", args->keys, "size of the key space (default: 100000)")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{9'999'999'999}))
       ->type_name("K");
-  verb->add_option("--value-size", command->value_size, "bytes of a value (default: 100)")
+  app->add_option("--value-size", args->value_size, "bytes of a value (default: 100)")
       ->check(CLI::Range(std::size_t{0}, kMaxValueBytes))
       ->type_name("B");
-  verb->add_option("--warmup", command->warmup, "how long to run before measuring (default: 2s)")
-      ->check(CLI::Range(0.0, kLongestSeconds))
+  app->add_option("--warmup", args->warmup, "how long to run before measuring (default: 2s)")
+      ->check(CLI::Range(0.0, kMaxBenchSeconds))
       ->type_name("TIME");
-  verb->add_option("--seconds", command->seconds, "how long a run is measured (default: 10s)")
-      ->check(CLI::Range(0.001, kLongestSeconds))
+  app->add_option("--seconds", args->seconds, "how long a run is measured (default: 10s)")
+      ->check(CLI::Range(0.001, kMaxBenchSeconds))
       ->type_name("TIME");
-  verb->add_option("--runs", command->runs, "runs for each number of clients (default: 1)")
-      ->check(CLI::Range(1, kMostRuns))
+  app->add_option("--runs", args->runs, "runs for each number of clients (default: 1)")
+      ->check(CLI::Range(1, kMaxBenchRuns))
       ->type_name("N");
-  verb->add_flag("--fill", command->fill, "put every key of the key space first");
-  verb->add_flag("--keep", command->keep, "do not delete the keys at the end");
-  verb->callback([=] { *exit_code = RunBench(*command, *global, streams); });
+  app->add_flag("--fill", args->fill, "put every key of the key space first");
+  app->add_flag("--keep", args->keep, "do not delete the keys at the end");
+  app->callback([=] { *exit_code = RunBench(*args, *global, streams); });
 }
 
 }  // namespace cairn::cli

@@ -11,7 +11,7 @@
 
 namespace cairn::cli {
 
-struct BenchCommand {
+struct BenchArgs {
   std::string op = "put";
   std::vector<std::uint32_t> clients = {16};
   std::size_t connections = 0;                  ///< 0 means ten, or one per client if fewer.
@@ -28,8 +28,8 @@ struct BenchCommand {
 
 /// Runs the benchmark and returns the exit code: that of the most frequent error in the last run
 /// that had errors, else kExitApplied if the benchmark's keys could not be deleted, else 0.
-int RunBench(const BenchCommand& command, const GlobalOptions& global, const Streams& streams);
+int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams);
 
-void AddBench(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
+void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

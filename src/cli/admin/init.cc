@@ -17,8 +17,8 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/dev/dev_file.h"
-#include "cli/offline/new_cluster_words.h"
-#include "client/link/acquaintance.h"
+#include "cli/offline/new_cluster_text.h"
+#include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
 #include "config/members_file.h"
@@ -27,9 +27,9 @@
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kMostClusterNameBytes = 64;
+constexpr std::size_t kMaxClusterNameBytes = 64;
 
-struct InitWords {
+struct InitArgs {
   std::string directory = ".";
   NodeId nodes = 3;
   std::vector<std::string> hosts;
@@ -52,35 +52,35 @@ struct InitPlan {
   }
 };
 
-Status CheckInitWords(const InitWords& words) {
-  if (words.directory.empty()) {
+Status ValidateInitArgs(const InitArgs& args) {
+  if (args.directory.empty()) {
     return Status::Usage("DIR is empty; leave it out to use the current folder");
   }
-  if (words.directory.find_first_not_of("0123456789") == std::string::npos) {
-    return Status::Usage("write --nodes " + words.directory + " for so many nodes, or ./" +
-                         words.directory + " for a folder of that name");
+  if (args.directory.find_first_not_of("0123456789") == std::string::npos) {
+    return Status::Usage("write --nodes " + args.directory + " for so many nodes, or ./" +
+                         args.directory + " for a folder of that name");
   }
-  if (words.directory_follows_hosts && words.hosts.size() == 1 &&
-      config::IsHostName(words.directory) && !words.directory.starts_with('.')) {
-    return Status::Usage("write --hosts " + words.hosts.front() + "," + words.directory +
-                         " for two hosts, or ./" + words.directory + " for a folder of that name");
+  if (args.directory_follows_hosts && args.hosts.size() == 1 &&
+      config::IsValidHost(args.directory) && !args.directory.starts_with('.')) {
+    return Status::Usage("write --hosts " + args.hosts.front() + "," + args.directory +
+                         " for two hosts, or ./" + args.directory + " for a folder of that name");
   }
-  if (words.name.empty() || words.name.size() > kMostClusterNameBytes ||
-      !text::IsUtf8(words.name)) {
-    return Status::Usage("--name takes 1 to " + std::to_string(kMostClusterNameBytes) +
+  if (args.name.empty() || args.name.size() > kMaxClusterNameBytes || !text::IsUtf8(args.name)) {
+    return Status::Usage("--name takes 1 to " + std::to_string(kMaxClusterNameBytes) +
                          " bytes of UTF-8");
   }
-  if (words.hosts.size() > kMaxNodes) {
-    return Status::Usage("--hosts names " + std::to_string(words.hosts.size()) +
+  if (args.hosts.size() > kMaxNodes) {
+    return Status::Usage("--hosts names " + std::to_string(args.hosts.size()) +
                          " nodes, but a cluster has at most " + std::to_string(kMaxNodes));
   }
-  for (const std::string& host : words.hosts) {
-    if (!config::IsHostName(host) || host.starts_with('-') || !config::PlainHost(host).empty()) {
+  for (const std::string& host : args.hosts) {
+    if (!config::IsValidHost(host) || host.starts_with('-') ||
+        !config::SuggestBareHost(host).empty()) {
       return Status::Usage(text::Quote(host) +
                            " is not a host; write the name or IP address by which the other nodes "
                            "reach it, without brackets or port");
     }
-    if (config::IsLoopback(host) && !std::ranges::all_of(words.hosts, config::IsLoopback)) {
+    if (config::IsLoopback(host) && !std::ranges::all_of(args.hosts, config::IsLoopback)) {
       return Status::Usage("the other hosts can't reach " + host +
                            "; write the name or IP address of this machine in their network");
     }
@@ -88,24 +88,24 @@ Status CheckInitWords(const InitWords& words) {
   return Status::Ok();
 }
 
-InitPlan PlanInit(const InitWords& words) {
+InitPlan PlanInit(const InitArgs& args) {
   InitPlan plan;
-  plan.folder = storage::AbsolutePath(words.directory);
-  plan.is_local = std::ranges::all_of(words.hosts, config::IsLoopback);
+  plan.folder = storage::AbsolutePath(args.directory);
+  plan.is_local = std::ranges::all_of(args.hosts, config::IsLoopback);
   config::Cluster& cluster = plan.cluster;
   cluster.path = (std::filesystem::path(plan.folder) / "cluster.toml").string();
-  cluster.name = words.name;
-  cluster.allow_faults = words.allow_faults;
-  std::map<std::string, NodeId> nodes_at;
-  for (NodeId id = 1; id <= (words.hosts.empty() ? words.nodes : words.hosts.size()); ++id) {
+  cluster.name = args.name;
+  cluster.allow_faults = args.allow_faults;
+  std::map<std::string, NodeId> nodes_per_host;
+  for (NodeId id = 1; id <= (args.hosts.empty() ? args.nodes : args.hosts.size()); ++id) {
     // The first node on each machine gets the ports of node 1.
     config::NodeAddress node =
-        PlannedNode(plan.is_local ? id : ++nodes_at[text::Lower(words.hosts[id - 1])]);
+        DefaultNodeAddress(plan.is_local ? id : ++nodes_per_host[text::Lower(args.hosts[id - 1])]);
     node.id = id;
-    node.host = words.hosts.empty() ? node.host : words.hosts[id - 1];
+    node.host = args.hosts.empty() ? node.host : args.hosts[id - 1];
     cluster.nodes.push_back(std::move(node));
   }
-  if (plan.is_local && !words.keys) {
+  if (plan.is_local && !args.keys) {
     return plan;
   }
   for (config::NodeAddress& node : cluster.nodes) {
@@ -144,64 +144,65 @@ Status CheckInitOverwritesNothing(const InitPlan& plan) {
 }
 
 /// Creates the directory if it is missing, with exactly `mode` regardless of the umask.
-Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::string>* made) {
+Status MakeInitFolder(const std::string& path, mode_t mode, std::vector<std::string>* created) {
   std::error_code error;
   if (std::filesystem::create_directories(path, error)) {
-    made->push_back(path);
+    created->push_back(path);
     (void)::chmod(path.c_str(), mode);
-    system::SyncName(path);
+    system::SyncParentDirectory(path);
   }
   return error ? storage::SystemError("create", path, error.value()) : Status::Ok();
 }
 
 /// Appends each new path to `created`. Writes the cluster file last, so it never lacks its keys.
-Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* made) {
-  CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder, 0755, made));
+Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* created) {
+  CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder, 0755, created));
   if (!plan.key_files.empty()) {
-    CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder + "/keys", 0700, made));
+    CAIRN_RETURN_IF_ERROR(MakeInitFolder(plan.folder + "/keys", 0700, created));
   }
   for (const auto& [path, key] : plan.key_files) {
     CAIRN_RETURN_IF_ERROR(keys::SaveKeyFile(path, key));
-    made->push_back(path);
+    created->push_back(path);
   }
   const std::string& path = plan.cluster.path;
   const std::string text =
-      std::string(config::kInitMark) + " You may edit it; every machine needs the same file.\n" +
-      config::FormatCluster(plan.cluster, {.all = config::TableEntriesOf(plan.cluster)}, "");
+      std::string(config::kInitMarker) + " You may edit it; every machine needs the same file.\n" +
+      config::FormatCluster(plan.cluster, {.entries = config::ToMemberEntries(plan.cluster)}, "");
   // The file is world-readable: it holds no secret, and the service runs as another user.
   const system::FileError error = system::CreateFile(path, text, mode_t{0644});
   if (error.step == system::FileError::Step::kCreate) {
-    return storage::SystemError("create", path, error.number);
+    return storage::SystemError("create", path, error.error_number);
   }
-  made->push_back(path);
-  CAIRN_RETURN_IF_ERROR(error.number == 0 ? storage::SyncDirectory(plan.folder)
-                                          : storage::SystemError(error.action, path, error.number));
+  created->push_back(path);
+  CAIRN_RETURN_IF_ERROR(error.error_number == 0
+                            ? storage::SyncDirectory(plan.folder)
+                            : storage::SystemError(error.action, path, error.error_number));
   return config::LoadCluster(path).status();
 }
 
 /// Writes all files, or none.
 Status WriteInitPlan(const InitPlan& plan) {
-  std::vector<std::string> made;
+  std::vector<std::string> created;
   CAIRN_RETURN_IF_ERROR(CheckInitOverwritesNothing(plan));
-  Status status = WriteInitFiles(plan, &made);
-  for (; !status.ok() && !made.empty(); made.pop_back()) {
+  Status status = WriteInitFiles(plan, &created);
+  for (; !status.ok() && !created.empty(); created.pop_back()) {
     std::error_code ignored;
-    std::filesystem::remove(made.back(), ignored);
+    std::filesystem::remove(created.back(), ignored);
   }
   if (status.ok()) {
-    client::Acquaintance(plan.cluster, client::StateDirectory("clusters")).Forget();
+    client::ClusterPin(plan.cluster, client::StateDirectory("clusters")).RemoveAll();
   }
   return status;
 }
 
 /// Returns the instructions for starting the nodes on their machines.
-std::string StartStepsOnHosts(const InitPlan& plan) {
+std::string RemoteStartInstructions(const InitPlan& plan) {
   std::string steps = "Give each machine the cluster file and its own key only:\n\n";
   for (const config::NodeAddress& node : plan.cluster.nodes) {
     const bool is_ipv6 = node.host.find(':') != std::string::npos;
-    steps += "  scp " + offline::ShellWord(plan.cluster.path) + " " +
-             offline::ShellWord(plan.KeyPath("node" + std::to_string(node.id))) + " " +
-             offline::ShellWord(is_ipv6 ? "[" + node.host + "]:" : node.host + ":") + "\n";
+    steps += "  scp " + offline::ShellQuote(plan.cluster.path) + " " +
+             offline::ShellQuote(plan.KeyPath("node" + std::to_string(node.id))) + " " +
+             offline::ShellQuote(is_ipv6 ? "[" + node.host + "]:" : node.host + ":") + "\n";
   }
   return steps +
          "\nOn the machine of node N, install them and start the node:\n\n"
@@ -214,8 +215,8 @@ std::string StartStepsOnHosts(const InitPlan& plan) {
          "`cairn keys certs --help`.\n";
 }
 
-std::string InitSteps(const InitPlan& plan) {
-  const std::string cairn = "  " + offline::ShellWord(program_invocation_name);
+std::string InitInstructions(const InitPlan& plan) {
+  const std::string cairn = "  " + offline::ShellQuote(program_invocation_name);
   const std::size_t count = plan.cluster.nodes.size();
   std::string steps = "Wrote " + plan.cluster.path + " with " + std::to_string(count) +
                       (count == 1 ? " node" : " nodes") +
@@ -226,7 +227,7 @@ std::string InitSteps(const InitPlan& plan) {
   }
   steps += "\n";
   if (!plan.is_local) {
-    steps += StartStepsOnHosts(plan);
+    steps += RemoteStartInstructions(plan);
   } else if (plan.cluster.path == config::kSystemClusterFile) {
     steps += "Run the following commands as root. Start the nodes:\n\n  systemctl enable --now";
     for (const config::NodeAddress& node : plan.cluster.nodes) {
@@ -236,14 +237,14 @@ std::string InitSteps(const InitPlan& plan) {
   } else {
     const bool is_here = plan.folder == storage::AbsolutePath(".");
     steps += "Start all nodes, or each in a terminal of its own with `cairn server N" +
-             (is_here ? "" : " --config " + offline::ShellWord(plan.cluster.path)) + "`:\n\n" +
-             cairn + " dev " + (is_here ? "." : offline::ShellWord(plan.folder)) +
+             (is_here ? "" : " --config " + offline::ShellQuote(plan.cluster.path)) + "`:\n\n" +
+             cairn + " dev " + (is_here ? "." : offline::ShellQuote(plan.folder)) +
              " --background\n";
   }
   steps += "\nThen use the cluster:\n\n";
   if (const Result<std::string> found = config::FindClusterFile("");
       !found.ok() || found.value() != plan.cluster.path) {
-    steps += "  export CAIRN_CONFIG=" + offline::ShellWord(plan.cluster.path) + "\n";
+    steps += "  export CAIRN_CONFIG=" + offline::ShellQuote(plan.cluster.path) + "\n";
   }
   return steps + cairn + " wait --leader\n" + cairn + " put color green\n";
 }
@@ -264,48 +265,47 @@ text::Json InitJson(const InitPlan& plan) {
   return json;
 }
 
-int RunInit(const InitWords& words, const Streams& streams) {
-  if (const Status status = CheckInitWords(words); !status.ok()) {
-    return Refuse(streams, words.json, "init", status);
+int RunInit(const InitArgs& args, const Streams& streams) {
+  if (const Status status = ValidateInitArgs(args); !status.ok()) {
+    return ReportError(streams, args.json, "init", status);
   }
-  const InitPlan plan = PlanInit(words);
+  const InitPlan plan = PlanInit(args);
   if (const Status status = WriteInitPlan(plan); !status.ok()) {
-    return Refuse(streams, words.json, "init", status);
+    return ReportError(streams, args.json, "init", status);
   }
-  *streams.out << (words.json ? text::Dump(InitJson(plan)) + "\n" : InitSteps(plan));
-  return Written(streams, Code::kOk);
+  *streams.out << (args.json ? text::Dump(InitJson(plan)) + "\n" : InitInstructions(plan));
+  return FinishOutput(streams, Code::kOk);
 }
 
 }  // namespace
 
-void AddInit(CLI::App* app, int* exit_code, const Streams& streams) {
-  const auto words = std::make_shared<InitWords>();
-  CLI::App* verb =
-      app->add_subcommand("init", "Write the cluster file and the keys of a new cluster");
-  verb->add_option("DIR", words->directory, "the folder for the files (default: the current one)");
+void AddInit(CLI::App* parent, int* exit_code, const Streams& streams) {
+  const auto args = std::make_shared<InitArgs>();
+  CLI::App* app =
+      parent->add_subcommand("init", "Write the cluster file and the keys of a new cluster");
+  app->add_option("DIR", args->directory, "the folder for the files (default: the current one)");
   CLI::Option* nodes =
-      verb->add_option("--nodes", words->nodes, "the number of nodes on this machine (default: 3)")
+      app->add_option("--nodes", args->nodes, "the number of nodes on this machine (default: 3)")
           ->check(CLI::Range(1U, kMaxNodes))
           ->type_name("N");
-  verb->add_option("--hosts", words->hosts,
-                   "the machine of each node, with commas; hosts beyond loopback get keys")
+  app->add_option("--hosts", args->hosts,
+                  "the machine of each node, with commas; hosts beyond loopback get keys")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->type_name("HOSTS")
       ->excludes(nodes);
-  verb->add_option("--name", words->name,
-                   "the cluster's name, which never changes (default: cairn)")
+  app->add_option("--name", args->name, "the cluster's name, which never changes (default: cairn)")
       ->type_name("NAME");
-  verb->add_flag("--keys", words->keys, "encrypt the links and admit only known clients");
-  verb->add_flag("--allow-faults", words->allow_faults,
-                 "allow `cairn fault`, which can kill nodes and wipe their data");
-  verb->add_flag("--json", words->json, "print JSON");
-  verb->callback([=] {
-    const std::vector<CLI::Option*>& order = verb->parse_order();
-    const auto directory = std::ranges::find(order, verb->get_option("DIR"));
-    words->directory_follows_hosts = directory != order.begin() && directory != order.end() &&
-                                     *(directory - 1) == verb->get_option("--hosts");
-    *exit_code = RunInit(*words, streams);
+  app->add_flag("--keys", args->keys, "encrypt the links and admit only known clients");
+  app->add_flag("--allow-faults", args->allow_faults,
+                "allow `cairn fault`, which can kill nodes and wipe their data");
+  app->add_flag("--json", args->json, "print JSON");
+  app->callback([=] {
+    const std::vector<CLI::Option*>& order = app->parse_order();
+    const auto directory = std::ranges::find(order, app->get_option("DIR"));
+    args->directory_follows_hosts = directory != order.begin() && directory != order.end() &&
+                                    *(directory - 1) == app->get_option("--hosts");
+    *exit_code = RunInit(*args, streams);
   });
 }
 

@@ -7,6 +7,6 @@
 
 namespace cairn::cli {
 
-void AddInit(CLI::App* app, int* exit_code, const Streams& streams);
+void AddInit(CLI::App* parent, int* exit_code, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -17,19 +17,19 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/admin/certificates.h"
+#include "cli/command.h"
 #include "cli/invocation.h"
-#include "cli/verb.h"
 #include "client/admin.h"
 #include "config/add_entry.h"
 #include "config/cluster.h"
-#include "config/give_keys.h"
+#include "config/init_keys.h"
 #include "config/members_file.h"
 #include "core/chain/sha256.h"
 
 namespace cairn::cli {
 namespace {
 
-struct KeyWords {
+struct KeysArgs {
   std::string config;
   std::string name;
   std::string role;  // If empty, a new client is a writer.
@@ -43,27 +43,27 @@ void PrintJson(const Streams& streams, const text::Json& json) {
   *streams.out << text::Dump(json) << "\n";
 }
 
-Status Init(const KeyWords& words, const Streams& streams) {
-  const Result<std::string> file = config::FindClusterFile(words.config);
+Status RunKeysInit(const KeysArgs& args, const Streams& streams) {
+  const Result<std::string> file = config::FindClusterFile(args.config);
   CAIRN_RETURN_IF_ERROR(file.status());
-  const Result<config::GivenKeys> given = config::GiveKeys(file.value());
-  CAIRN_RETURN_IF_ERROR(given.status());
-  if (words.json) {
-    text::Json json{{"cluster_file", file.value()}, {"old_file", given->old_file}};
-    for (const auto& [node, path] : given->nodes) {
+  const Result<config::CreatedKeyFiles> created = config::InitKeys(file.value());
+  CAIRN_RETURN_IF_ERROR(created.status());
+  if (args.json) {
+    text::Json json{{"cluster_file", file.value()}, {"old_file", created->old_file}};
+    for (const auto& [node, path] : created->nodes) {
       json["nodes"].push_back({{"node", node}, {"key_file", path}});
     }
-    json["client"] = {{"name", "admin"}, {"key_file", given->client}};
+    json["client"] = {{"name", "admin"}, {"key_file", created->client}};
     PrintJson(streams, json);
     return Status::Ok();
   }
   *streams.out << file.value()
                << "\n  has the public keys now: every machine needs this same file\n"
-               << "  (as it was before: " << given->old_file << ")\n";
-  for (const auto& [node, path] : given->nodes) {
+               << "  (as it was before: " << created->old_file << ")\n";
+  for (const auto& [node, path] : created->nodes) {
     *streams.out << path << "\n  only for the machine of node " << node << "\n";
   }
-  *streams.out << given->client << "\n  for your own machine: it has admin rights\n";
+  *streams.out << created->client << "\n  for your own machine: it has admin rights\n";
   if (!config::LoadCluster(file.value()).ok()) {
     *streams.out << "Next: `cairn keys certs` makes the certificates that the HTTP ports need.\n";
   }
@@ -71,53 +71,53 @@ Status Init(const KeyWords& words, const Streams& streams) {
 }
 
 /// Writes the credential into the cluster file. Returns a message on the change and the next step.
-Result<std::string> AddToClusterFile(const KeyWords& words, const std::string& setting,
+Result<std::string> AddToClusterFile(const KeysArgs& args, const std::string& setting,
                                      const std::string& value) {
-  const Result<std::string> file = config::FindClusterFile(words.config);
+  const Result<std::string> file = config::FindClusterFile(args.config);
   const Result<std::string> change =
-      file.ok() ? config::WriteCredential(file.value(), words.name, words.role,
-                                          config::PrefixLines(words.limits), setting, value)
+      file.ok() ? config::WriteCredential(file.value(), args.name, args.role,
+                                          config::PrefixLines(args.limits), setting, value)
                 : file;
   return change.ok()
              ? change.value() + " Copy that file to every node, and run `cairn keys reload`.\n"
              : change;
 }
 
-Status New(const KeyWords& words, const Streams& streams) {
-  CAIRN_RETURN_IF_ERROR(keys::CheckNewName(words.name));
-  const keys::KeyFile keys = keys::NewKeyFile(words.name);
-  const std::string table = config::ClientTable(keys.name, keys.link.public_key,
-                                                words.role.empty() ? "writer" : words.role) +
-                            config::PrefixLines(words.limits);
+Status RunKeysNew(const KeysArgs& args, const Streams& streams) {
+  CAIRN_RETURN_IF_ERROR(keys::CheckNewName(args.name));
+  const keys::KeyFile keys = keys::NewKeyFile(args.name);
+  const std::string table = config::FormatClientTable(keys.name, keys.link.public_key,
+                                                      args.role.empty() ? "writer" : args.role) +
+                            config::PrefixLines(args.limits);
   // With --add, the whole cluster file is checked instead.
-  CAIRN_RETURN_IF_ERROR(words.add ? Status::Ok() : config::CheckClientTable(table));
-  const std::string path = words.file.empty() ? words.name + ".key" : words.file;
+  CAIRN_RETURN_IF_ERROR(args.add ? Status::Ok() : config::CheckClientTable(table));
+  const std::string path = args.file.empty() ? args.name + ".key" : args.file;
   CAIRN_RETURN_IF_ERROR(keys::SaveKeyFile(path, keys));
   const Result<std::string> added =
-      words.add ? AddToClusterFile(words, "key", keys.link.public_key.Text()) : std::string();
+      args.add ? AddToClusterFile(args, "key", keys.link.public_key.ToBase64()) : std::string();
   if (!added.ok()) {
     ::unlink(path.c_str());
     return added.status();
   }
-  if (words.json) {
+  if (args.json) {
     PrintJson(streams, {{"name", keys.name},
-                        {"key", keys.link.public_key.Text()},
-                        {"signing_key", keys.signing_public.Text()},
+                        {"key", keys.link.public_key.ToBase64()},
+                        {"signing_key", keys.signing_public.ToBase64()},
                         {"key_file", path}});
     return Status::Ok();
   }
   *streams.err << "The key is in " << path << ". ";
-  if (words.add) {
+  if (args.add) {
     *streams.err << added.value();
-    if (keys::IsNameOfANode(words.name)) {
-      *streams.err << "Then install the key as keys/" << words.name
-                   << ".key, restart the node, and run `cairn member update " << words.name.back()
+    if (keys::IsNodeName(args.name)) {
+      *streams.err << "Then install the key as keys/" << args.name
+                   << ".key, restart the node, and run `cairn member update " << args.name.back()
                    << "`.\n";
     }
     return Status::Ok();
   }
-  if (keys::IsNameOfANode(words.name)) {
-    *streams.err << "Node " << words.name.back() << " looks for it at keys/" << words.name
+  if (keys::IsNodeName(args.name)) {
+    *streams.err << "Node " << args.name.back() << " looks for it at keys/" << args.name
                  << ".key beside the cluster file. A node takes only the line `key` of this table, "
                     "into its [[node]] table:\n";
   } else {
@@ -128,20 +128,20 @@ Status New(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
-Status Token(const KeyWords& words, const Streams& streams) {
+Status RunKeysToken(const KeysArgs& args, const Streams& streams) {
   const std::string token = keys::NewToken();
   const std::string hash = chain::Sha256(token).Hex();
   Result<std::string> added = std::string();
-  if (!words.name.empty()) {
-    const Status valid = keys::CheckNewName(words.name);
-    added = valid.ok() ? AddToClusterFile(words, "token_sha256", hash) : valid;
+  if (!args.name.empty()) {
+    const Status valid = keys::CheckNewName(args.name);
+    added = valid.ok() ? AddToClusterFile(args, "token_sha256", hash) : valid;
   }
   CAIRN_RETURN_IF_ERROR(added.status());
-  if (words.json) {
+  if (args.json) {
     PrintJson(streams, {{"token", token}, {"token_sha256", hash}});
     return Status::Ok();
   }
-  if (!words.name.empty()) {
+  if (!args.name.empty()) {
     *streams.err << added.value() << "The token is shown only now:\n";
     *streams.out << token << "\n";
     return Status::Ok();
@@ -154,17 +154,17 @@ Status Token(const KeyWords& words, const Streams& streams) {
   return Status::Ok();
 }
 
-Status Show(const KeyWords& words, const Streams& streams) {
-  const Result<keys::KeyFile> keys = keys::LoadKeyFile(words.file);
+Status RunKeysShow(const KeysArgs& args, const Streams& streams) {
+  const Result<keys::KeyFile> keys = keys::LoadKeyFile(args.file);
   CAIRN_RETURN_IF_ERROR(keys.status());
-  if (words.json) {
+  if (args.json) {
     PrintJson(streams, {{"name", keys->name},
-                        {"key", keys->link.public_key.Text()},
-                        {"signing_key", keys->signing_public.Text()}});
+                        {"key", keys->link.public_key.ToBase64()},
+                        {"signing_key", keys->signing_public.ToBase64()}});
   } else {
     *streams.out << "name         " << keys->name << "\nkey          "
-                 << keys->link.public_key.Text() << "\nsigning key  " << keys->signing_public.Text()
-                 << "\n";
+                 << keys->link.public_key.ToBase64() << "\nsigning key  "
+                 << keys->signing_public.ToBase64() << "\n";
   }
   return Status::Ok();
 }
@@ -172,7 +172,7 @@ Status Show(const KeyWords& words, const Streams& streams) {
 std::vector<std::string> AccessDifferences(const api::AccessRules& rules,
                                            const config::Cluster& file) {
   std::vector<std::string> differences;
-  api::AccessRules expected = config::AccessRulesOf(file);
+  api::AccessRules expected = config::BuildAccessRules(file);
   for (const auto& [name, rule] : rules) {
     if (const auto wanted = expected.extract(name); wanted.empty()) {
       differences.push_back("still has " + Printable(name, name.size()));
@@ -230,64 +230,67 @@ int ReloadKeys(const Invocation& command) {
         << client.cluster().path << " is not in effect on " << text::NodesText(outdated)
         << ". If that file is the current one, copy it to every node and reload again.\n";
   }
-  return Written(command.streams, code);
+  return FinishOutput(command.streams, code);
 }
 
 }  // namespace
 
-void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams) {
-  CLI::App* verb = app->add_subcommand("keys", "Create and show keys, certificates and tokens");
-  verb->require_subcommand(1);
-  const auto words = std::make_shared<KeyWords>();
-  const auto add = [&](const char* name, const char* what,
-                       Status (*run)(const KeyWords&, const Streams&)) {
-    CLI::App* one = verb->add_subcommand(name, what);
-    one->add_flag("--json", words->json, "print JSON");
-    one->callback([=] {
-      const Status status = run(*words, streams);
-      *exit_code = status.ok() ? Written(streams, Code::kOk)
-                               : Refuse(streams, words->json, std::string("keys ") + name, status);
+void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams streams) {
+  CLI::App* app = parent->add_subcommand("keys", "Create and show keys, certificates and tokens");
+  app->require_subcommand(1);
+  const auto args = std::make_shared<KeysArgs>();
+  const auto add = [&](const char* name, const char* description,
+                       Status (*run)(const KeysArgs&, const Streams&)) {
+    CLI::App* subcommand = app->add_subcommand(name, description);
+    subcommand->add_flag("--json", args->json, "print JSON");
+    subcommand->callback([=] {
+      const Status status = run(*args, streams);
+      *exit_code = status.ok()
+                       ? FinishOutput(streams, Code::kOk)
+                       : ReportError(streams, args->json, std::string("keys ") + name, status);
     });
-    return one;
+    return subcommand;
   };
-  add("init", "Give keys to the nodes of a cluster file, and to one client", Init)
+  add("init", "Give keys to the nodes of a cluster file, and to one client", RunKeysInit)
       ->add_option(
-          "--config", words->config,
+          "--config", args->config,
           "the cluster file (default: $CAIRN_CONFIG, else the one that other commands use)")
       ->type_name("FILE");
-  CLI::App* make =
-      add("new", "Create the key of another client, and print its [[client]] table", New);
-  AddPrefixOptions(make, &words->limits,
-                   make->add_option("NAME", words->name, "the client's name")->required());
-  const auto add_entry_options = [&words](CLI::App* one, CLI::Option* writes) {
-    one->add_option("--config", words->config, "the cluster file to write to")
+  CLI::App* new_app =
+      add("new", "Create the key of another client, and print its [[client]] table", RunKeysNew);
+  AddPrefixOptions(new_app, &args->limits,
+                   new_app->add_option("NAME", args->name, "the client's name")->required());
+  const auto add_entry_options = [&args](CLI::App* subcommand, CLI::Option* write_option) {
+    subcommand->add_option("--config", args->config, "the cluster file to write to")
         ->type_name("FILE")
-        ->needs(writes);
-    return one->add_option("--role", words->role, "the role of a new client (default: writer)")
+        ->needs(write_option);
+    return subcommand
+        ->add_option("--role", args->role, "the role of a new client (default: writer)")
         ->check(CLI::IsMember({"reader", "writer", "admin"}));
   };
-  add_entry_options(make,
-                    make->add_flag("--add", words->add,
-                                   "write the table into the cluster file, and do not print it"));
-  make->add_option("--out", words->file, "the new key file (default: NAME.key)")->type_name("FILE");
-  CLI::App* token = add("token", "Create a token for the page, HTTP and etcd's API", Token);
+  add_entry_options(
+      new_app, new_app->add_flag("--add", args->add,
+                                 "write the table into the cluster file, and do not print it"));
+  new_app->add_option("--out", args->file, "the new key file (default: NAME.key)")
+      ->type_name("FILE");
+  CLI::App* token = add("token", "Create a token for the page, HTTP and etcd's API", RunKeysToken);
   CLI::Option* owner =
       token
           ->add_option(
-              "--add", words->name,
+              "--add", args->name,
               "write the token's hash into the cluster file, for this new or existing client")
           ->check(NotEmpty("name a client"))
           ->type_name("NAME");
   add_entry_options(token, owner)->needs(owner);
-  AddPrefixOptions(token, &words->limits, owner);
-  AddCertificates(verb, exit_code, streams);
-  add("show", "Print the public keys of a key file", Show)
-      ->add_option("FILE", words->file, "the key file")
+  AddPrefixOptions(token, &args->limits, owner);
+  AddCertificates(app, exit_code, streams);
+  add("show", "Print the public keys of a key file", RunKeysShow)
+      ->add_option("FILE", args->file, "the key file")
       ->required();
-  AddVerb(verb, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
-          "Make all nodes reload the keys and clients from their cluster files",
-          std::make_shared<Words>(),
-          [](const Invocation& call, const Words&) { return ReloadKeys(call); });
+  AddCommand(app, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
+             "Make all nodes reload the keys and clients from their cluster files",
+             std::make_shared<CommandArgs>(),
+             [](const Invocation& command, const CommandArgs&) { return ReloadKeys(command); });
 }
 
 }  // namespace cairn::cli

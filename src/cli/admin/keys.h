@@ -8,6 +8,6 @@
 namespace cairn::cli {
 
 /// Adds the command and its subcommands. The pointers must stay valid until parsing ends.
-void AddKeys(CLI::App* app, GlobalOptions* global, int* exit_code, Streams streams);
+void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams streams);
 
 }  // namespace cairn::cli

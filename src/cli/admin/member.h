@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 

@@ -10,8 +10,8 @@
 
 namespace cairn::cli {
 
-void AddRestore(CLI::App* app, int* exit_code, const Streams& streams);
+void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams);
 /// Adds the option --bump-revision, which `restore` and `recover` share.
-void AddBumpRevision(CLI::App* command, std::optional<Revision>* bump);
+void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump);
 
 }  // namespace cairn::cli

@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include "api/erasure.h"
+#include "api/erasure_notes.h"
 #include "api/json/status_json.h"
 #include "base/system/clock.h"
+#include "base/text/input_error.h"
 #include "base/text/lines.h"
-#include "base/text/mistake.h"
 #include "base/text/text.h"
-#include "cli/admin/order_outcome.h"
-#include "cli/locks/end_signal.h"
+#include "cli/admin/command_outcome.h"
+#include "cli/locks/interrupt.h"
 #include "cli/render/retention_text.h"
 #include "client/admin.h"
 #include "client/erasure.h"
@@ -24,15 +24,15 @@
 namespace cairn::cli {
 namespace {
 
-constexpr Micros kPruneOrderPatience = 3600 * kSecond;
+constexpr Micros kPruneTimeout = 3600 * kSecond;
 /// Longer than any cluster name.
-constexpr std::size_t kMostTypedNameBytes = 1024;
+constexpr std::size_t kMaxTypedNameBytes = 1024;
 constexpr const char* kPruneInterrupted =
     "cairn prune: interrupted; pruning continues if the cluster has received the request, and "
     "`cairn status` "
     "shows the progress\n";
 
-struct RetentionWords {
+struct RetentionArgs {
   std::optional<std::string> policy = std::nullopt;
   std::optional<std::string> cluster_name = std::nullopt;
   bool drop_hashes = false;
@@ -41,15 +41,15 @@ struct RetentionWords {
 };
 
 /// Takes a description of the blocks to delete, and returns the cluster name that the user types.
-using AskForName = std::function<std::string(const std::string& blocks)>;
+using ClusterNamePrompt = std::function<std::string(const std::string& blocks)>;
 
-void AddLeftovers(const std::vector<client::Leftover>& leftovers, OrderOutcome* outcome) {
-  outcome->more["leftovers"] = text::Json::array();
+void AddLeftovers(const std::vector<client::LeftoverFiles>& leftovers, CommandOutcome* outcome) {
+  outcome->json_fields["leftovers"] = text::Json::array();
   for (const auto& [node, files, is_archive] : leftovers) {
     outcome->is_partial = outcome->is_partial || !is_archive;
-    outcome->more["leftovers"].push_back({{"node", node}, {"files", files}});
+    outcome->json_fields["leftovers"].push_back({{"node", node}, {"files", files}});
     outcome->text +=
-        "node " + std::to_string(node) + " " + std::string(api::kLeftoverNote) + files + "\n";
+        "node " + std::to_string(node) + " " + std::string(api::kLeftoverNotePrefix) + files + "\n";
   }
 }
 
@@ -76,75 +76,76 @@ bool HasOlderBlocks(client::Client* client, std::uint64_t seconds) {
 }
 
 /// Asks for the cluster's name if the period is new or shorter, and older blocks exist.
-Status ConfirmPeriod(client::Client* client, const RetentionPolicy& wanted, const AskForName& ask) {
-  if (wanted.seconds == 0 || !ask) {
+Status ConfirmPeriod(client::Client* client, const RetentionPolicy& wanted,
+                     const ClusterNamePrompt& prompt) {
+  if (wanted.seconds == 0 || !prompt) {
     return Status::Ok();
   }
-  const Result<RetentionPolicy> present = client::AskPolicy(*client);
-  if (!present.ok() || (present->seconds != 0 && present->seconds <= wanted.seconds) ||
+  const Result<RetentionPolicy> current = client::GetPolicy(*client);
+  if (!current.ok() || (current->seconds != 0 && current->seconds <= wanted.seconds) ||
       !HasOlderBlocks(client, wanted.seconds)) {
-    return present.status();
+    return current.status();
   }
-  return CheckClusterName(*client, ask("that are older than " + PeriodText(wanted)),
+  return CheckClusterName(*client, prompt("that are older than " + PeriodText(wanted)),
                           PolicyText(wanted));
 }
 
 /// Sets the named policy, or shows the current policy if none is named. A period that would delete
 /// existing blocks must be confirmed through `prompt`, unless that is null.
-OrderOutcome OrderRetain(client::Client* client, const std::optional<std::string>& word,
-                         bool drop_hashes, const AskForName& ask,
-                         const client::PruneProgress& note) {
+CommandOutcome ExecuteRetain(client::Client* client, const std::optional<std::string>& policy_name,
+                             bool drop_hashes, const ClusterNamePrompt& prompt,
+                             const client::PruneProgressCallback& report) {
   const Result<RetentionPolicy> policy =
-      word          ? client::ParsePolicy(*word, drop_hashes)
+      policy_name   ? client::ParsePolicy(*policy_name, drop_hashes)
       : drop_hashes ? Status::Usage(
                           "--drop-hashes needs a policy, as in `retain compacted "
                           "--drop-hashes`; nothing was changed")
-                    : client::AskPolicy(*client);
-  OrderOutcome outcome;
+                    : client::GetPolicy(*client);
+  CommandOutcome outcome;
   const Status allowed =
-      word && policy.ok() ? ConfirmPeriod(client, policy.value(), ask) : policy.status();
-  outcome.result =
-      word && allowed.ok() ? client::SetPolicy(*client, policy.value()) : client::ResultOf(allowed);
-  if (word && outcome.result.ok() && policy->seconds != 0) {
-    note("from now on the cluster deletes history that is older than " +
-         PeriodText(policy.value()));
+      policy_name && policy.ok() ? ConfirmPeriod(client, policy.value(), prompt) : policy.status();
+  outcome.result = policy_name && allowed.ok() ? client::SetPolicy(*client, policy.value())
+                                               : client::ToOperationResult(allowed);
+  if (policy_name && outcome.result.ok() && policy->seconds != 0) {
+    report("from now on the cluster deletes history that is older than " +
+           PeriodText(policy.value()));
   }
-  outcome.more = json::PolicyJson(outcome.result.ok() ? &policy.value() : nullptr);
+  outcome.json_fields = json::PolicyJson(outcome.result.ok() ? &policy.value() : nullptr);
   outcome.text = outcome.result.ok() ? PolicyText(policy.value()) + "\n" : "";
   return outcome;
 }
 
 /// Prunes if `name` is the cluster's name. With `should_wait`, waits until the nodes have moved
 /// their bases; the outcome is then partial if pruned values remain outside an archive.
-OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool waits,
-                        const client::PruneProgress& progress) {
+CommandOutcome ExecutePrune(client::Client* client, const std::string& name, bool should_wait,
+                            const client::PruneProgressCallback& progress) {
   std::string last;
-  const auto tell = [&](const std::string& words) {
-    if (std::exchange(last, words) != words) {
-      progress(words);
+  const auto report_once = [&](const std::string& args) {
+    if (std::exchange(last, args) != args) {
+      progress(args);
     }
   };
-  OrderOutcome outcome;
+  CommandOutcome outcome;
   const Status named = CheckClusterName(*client, name, "prune");
-  outcome.more = {{"leftovers", nullptr}, {"base", nullptr}, {"pending_nodes", nullptr}};
-  outcome.result =
-      named.ok() ? client::Prune(*client, kPruneOrderPatience, tell) : client::ResultOf(named);
+  outcome.json_fields = {{"leftovers", nullptr}, {"base", nullptr}, {"pending_nodes", nullptr}};
+  outcome.result = named.ok() ? client::Prune(*client, kPruneTimeout, report_once)
+                              : client::ToOperationResult(named);
   if (!outcome.result.ok()) {
     return outcome;
   }
   const Slot base = outcome.result.slot;
-  outcome.more["base"] = base;
-  if (!waits) {
+  outcome.json_fields["base"] = base;
+  if (!should_wait) {
     outcome.text = "the nodes will prune the blocks below slot " + text::CountText(base) + "\n";
     return outcome;
   }
-  const std::vector<client::Unpruned> unpruned = client::AwaitBases(*client, base, tell);
+  const std::vector<client::UnprunedNode> unpruned = client::AwaitBases(*client, base, report_once);
   outcome.text = PrunedText(base, unpruned);
-  outcome.more["pending_nodes"] = text::Json::array();
-  for (const client::Unpruned& each : unpruned) {
-    outcome.more["pending_nodes"].push_back(each.node);
+  outcome.json_fields["pending_nodes"] = text::Json::array();
+  for (const client::UnprunedNode& pending : unpruned) {
+    outcome.json_fields["pending_nodes"].push_back(pending.node);
   }
-  AddLeftovers(client::AwaitErasure(*client, unpruned, tell), &outcome);
+  AddLeftovers(client::AwaitErasure(*client, unpruned, report_once), &outcome);
   outcome.is_partial = outcome.is_partial || !unpruned.empty();
   if (outcome.is_partial) {
     outcome.result.code = Code::kOther;
@@ -154,85 +155,88 @@ OrderOutcome OrderPrune(client::Client* client, const std::string& name, bool wa
 }
 
 /// Asks the user to confirm. Returns the first line of input, or "" if it can't be read.
-std::string AskForClusterName(const Invocation& verb, const std::string& blocks) {
-  if (verb.streams.console != nullptr) {
-    *verb.streams.err << "this deletes all blocks " << blocks
-                      << "; add the cluster's name to confirm\n";
+std::string PromptForClusterName(const Invocation& command, const std::string& blocks) {
+  if (command.streams.console_client != nullptr) {
+    *command.streams.err << "this deletes all blocks " << blocks
+                         << "; add the cluster's name to confirm\n";
     return "";
   }
-  *verb.streams.err << "This deletes all blocks of cluster "
-                    << text::Quote(verb.client->cluster().name) << " " << blocks
-                    << ": old revisions, and the record of who wrote what. The current keys are "
-                       "kept.\nType the name of the cluster to continue; anything else cancels: "
-                    << std::flush;
-  const Result<std::string> typed = verb.streams.read_some(kMostTypedNameBytes);
-  if (!verb.streams.to_terminal || !typed.ok() || !typed->ends_with('\n')) {
-    *verb.streams.err << "\n";
+  *command.streams.err << "This deletes all blocks of cluster "
+                       << text::Quote(command.client->cluster().name) << " " << blocks
+                       << ": old revisions, and the record of who wrote what. The current keys are "
+                          "kept.\nType the name of the cluster to continue; anything else cancels: "
+                       << std::flush;
+  const Result<std::string> typed = command.streams.read_some(kMaxTypedNameBytes);
+  if (!command.streams.to_terminal || !typed.ok() || !typed->ends_with('\n')) {
+    *command.streams.err << "\n";
   }
   text::LineReader reader(typed.ok() ? std::string_view(typed.value()) : std::string_view());
   return std::string(reader.Next().value_or(text::Line{}).text);
 }
 
-int AskAndRetain(const Invocation& verb, const RetentionWords& words) {
-  if (words.cluster_name && words.cluster_name != verb.client->cluster().name) {
+int RunRetain(const Invocation& command, const RetentionArgs& args) {
+  if (args.cluster_name && args.cluster_name != command.client->cluster().name) {
     return Reject(
-        verb, "retain",
+        command, "retain",
         Status::Usage("only the cluster's name may follow the policy; nothing was changed"));
   }
-  const AskForName ask =
-      words.yes || words.cluster_name ? AskForName() : std::bind_front(AskForClusterName, verb);
-  const auto note = [&verb](const std::string& text) { *verb.streams.err << text << "\n"; };
-  return FinishOrder(verb, "retain",
-                     OrderRetain(verb.client, words.policy, words.drop_hashes, ask, note));
+  const ClusterNamePrompt prompt = args.yes || args.cluster_name
+                                       ? ClusterNamePrompt()
+                                       : std::bind_front(PromptForClusterName, command);
+  const auto report = [&command](const std::string& text) { *command.streams.err << text << "\n"; };
+  return ReportAdminOutcome(
+      command, "retain",
+      ExecuteRetain(command.client, args.policy, args.drop_hashes, prompt, report));
 }
 
-int AskAndPrune(const Invocation& verb, const RetentionWords& words) {
-  const std::string name = words.cluster_name ? *words.cluster_name
-                           : words.yes        ? verb.client->cluster().name
-                                              : AskForClusterName(verb, "up to now");
-  const auto progress = [&verb](const std::string& step) {
-    if (verb.streams.console == nullptr) {
-      SayAtEnd(kPruneInterrupted);  // The first step directly precedes the request.
+int RunPrune(const Invocation& command, const RetentionArgs& args) {
+  const std::string name = args.cluster_name ? *args.cluster_name
+                           : args.yes        ? command.client->cluster().name
+                                             : PromptForClusterName(command, "up to now");
+  const auto progress = [&command](const std::string& step) {
+    if (command.streams.console_client == nullptr) {
+      PrintOnInterrupt(kPruneInterrupted);  // The first step directly precedes the request.
     }
-    *verb.streams.err << "cairn prune: " << step << "\n" << std::flush;
+    *command.streams.err << "cairn prune: " << step << "\n" << std::flush;
   };
-  return FinishOrder(verb, "prune", OrderPrune(verb.client, name, !words.no_wait, progress));
+  return ReportAdminOutcome(command, "prune",
+                            ExecutePrune(command.client, name, !args.no_wait, progress));
 }
 
 }  // namespace
 
 void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto words = std::make_shared<RetentionWords>();
-  CLI::App* retain =
-      AddVerb(app, context, "retain", "Show or set which blocks the cluster keeps",
-              std::make_shared<Words>(),
-              [words](const Invocation& verb, const Words&) { return AskAndRetain(verb, *words); });
+  auto args = std::make_shared<RetentionArgs>();
+  CLI::App* retain = AddCommand(
+      app, context, "retain", "Show or set which blocks the cluster keeps",
+      std::make_shared<CommandArgs>(),
+      [args](const Invocation& command, const CommandArgs&) { return RunRetain(command, *args); });
   // A callback is needed to reject an empty argument instead of treating it as absent.
-  const auto take = [words](const CLI::results_t& typed) {
-    words->policy = typed.at(0);
+  const auto set_policy = [args](const CLI::results_t& typed) {
+    args->policy = typed.at(0);
     return true;
   };
   retain
-      ->add_option("POLICY", take,
+      ->add_option("POLICY", set_policy,
                    "`all` keeps everything, `compacted` deletes what clients have compacted, and a "
                    "period such as 12h or 30d deletes what is older; for admins")
       ->type_name("");
   retain->add_flag(
-      "--drop-hashes", words->drop_hashes,
+      "--drop-hashes", args->drop_hashes,
       "delete the hashes of pruned blocks too; their receipts can't be refreshed then");
-  retain->add_flag("--yes", words->yes, "do not ask before a period deletes existing blocks")
+  retain->add_flag("--yes", args->yes, "do not ask before a period deletes existing blocks")
       ->needs("POLICY");
 
-  CLI::App* prune = AddVerb(
+  CLI::App* prune = AddCommand(
       app, context, "prune", "Delete all blocks up to now, and keep the present keys; for admins",
-      std::make_shared<Words>(),
-      [words](const Invocation& verb, const Words&) { return AskAndPrune(verb, *words); });
-  prune->add_flag("--yes", words->yes, "do not ask for the name of the cluster");
-  prune->add_flag("--no-wait", words->no_wait,
+      std::make_shared<CommandArgs>(),
+      [args](const Invocation& command, const CommandArgs&) { return RunPrune(command, *args); });
+  prune->add_flag("--yes", args->yes, "do not ask for the name of the cluster");
+  prune->add_flag("--no-wait", args->no_wait,
                   "return once the cluster has agreed, before the nodes have deleted their blocks");
-  for (CLI::App* command : {retain, prune}) {
-    command->add_option_function<std::string>(
-        "CLUSTER_NAME", [words](const std::string& name) { words->cluster_name = name; },
+  for (CLI::App* subcommand : {retain, prune}) {
+    subcommand->add_option_function<std::string>(
+        "CLUSTER_NAME", [args](const std::string& name) { args->cluster_name = name; },
         "the cluster's name, to confirm without a prompt");
   }
 }

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 

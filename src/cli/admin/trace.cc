@@ -16,40 +16,40 @@
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/admin/trace_recording.h"
-#include "cli/locks/end_signal.h"
+#include "cli/command.h"
+#include "cli/locks/interrupt.h"
 #include "cli/render/colours.h"
-#include "cli/verb.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 #include "client/trace_feed.h"
 
 namespace cairn::cli {
 namespace {
 
 /// How long to wait for all nodes before printing which of them respond.
-constexpr Micros kFirstAnswers = 500'000;
+constexpr Micros kFirstReplyTimeout = 500'000;
 /// How long a recording continues after Ctrl-C.
-constexpr Micros kLastEvents = 300'000;
+constexpr Micros kTraceDrainTime = 300'000;
 
 bool HasColour(const Streams& streams) {
   return streams.out == &std::cout && ::isatty(STDOUT_FILENO) == 1 &&
          std::getenv("NO_COLOR") == nullptr;
 }
 
-class Watching {
+class TraceRunner {
  public:
-  Watching(const GlobalOptions& global, const Streams& streams)
+  TraceRunner(const GlobalOptions& global, const Streams& streams)
       : json_(global.json), colour_(HasColour(streams)), streams_(streams) {}
 
-  Status Prepare(const TraceCommand& command, const GlobalOptions& global);
+  Status Prepare(const TraceArgs& args, const GlobalOptions& global);
   /// Runs until the recording is saved or an error occurs, such as a closed output.
   Status Run();
 
  private:
-  using News = client::TraceFeed::News;
-  void Take(const News& news);
+  using FeedEvent = client::TraceFeed::Update;
+  void OnFeedEvent(const FeedEvent& event);
   Status OpenHtml(std::ios::openmode mode, std::ofstream* file) const;
   Status SaveRecording();
-  void SayWhoAnswers();
+  void PrintRespondingNodes();
   void Print(const std::vector<TraceLine>& lines);
 
   bool json_;
@@ -60,33 +60,33 @@ class Watching {
   std::function<Micros()> now_;
   std::vector<NodeId> nodes_;
   std::unique_ptr<client::TraceFeed> feed_;
-  TraceMerge merge_;
-  std::string html_;
+  TraceMerger merger_;
+  std::string html_path_;
   std::optional<TraceRecording> recording_;
-  std::set<NodeId> answering_;
+  std::set<NodeId> responding_;
   std::set<NodeId> refusing_;
   Status refusal_;
-  bool said_ = false;  // whether PrintRespondingNodes has run
+  bool announced_ = false;  // whether PrintRespondingNodes has run
 };
 
-Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& global) {
-  const Result<std::uint32_t> kinds = api::ParseTraceKinds(command.kinds);
-  const Result<Micros> timeout = TimeoutOf(global);
-  Result<config::Cluster> cluster = ClusterOf(global);
+Status TraceRunner::Prepare(const TraceArgs& args, const GlobalOptions& global) {
+  const Result<std::uint32_t> kinds = api::ParseTraceKinds(args.kinds);
+  const Result<Micros> timeout = ResolveTimeout(global);
+  Result<config::Cluster> cluster = LoadClientCluster(global);
   for (const Status& status : {kinds.status(), timeout.status(), cluster.status()}) {
     CAIRN_RETURN_IF_ERROR(status);
   }
-  html_ = command.html;
-  if (!html_.empty() && (json_ || !command.kinds.empty())) {
+  html_path_ = args.html;
+  if (!html_path_.empty() && (json_ || !args.kinds.empty())) {
     return Status::Usage("--html records all events in a file, so it takes no KINDS and no --json");
   }
   timeout_ = timeout.value();
   client::Environment environment = streams_.environment(cluster.value());
-  const Micros began = environment.now();  // Nodes may start while the members are learned.
-  client::Client asker(std::move(cluster).value(), {.timeout = timeout.value()}, environment);
-  asker.LearnMembers();
-  cluster_ = client::WithMembers(asker);
-  nodes_ = command.nodes;
+  const Micros start_time = environment.now();  // Nodes may start while the members are learned.
+  client::Client client(std::move(cluster).value(), {.timeout = timeout.value()}, environment);
+  client.LearnMembers();
+  cluster_ = client::ClusterWithCurrentMembers(client);
+  nodes_ = args.nodes;
   for (const NodeId node : nodes_) {
     if (cluster_.Find(node) == nullptr) {
       return Status::Usage("there is no node " + std::to_string(node) +
@@ -94,126 +94,128 @@ Status Watching::Prepare(const TraceCommand& command, const GlobalOptions& globa
     }
   }
   for (const config::NodeAddress& node : cluster_.nodes) {
-    if (command.nodes.empty()) {
+    if (args.nodes.empty()) {
       nodes_.push_back(node.id);
     }
   }
   now_ = environment.now;
   feed_ = std::make_unique<client::TraceFeed>(
-      cluster_, command.nodes, kinds.value() | (html_.empty() ? 0 : api::kTraceReplay),
-      std::move(environment), began);
-  if (html_.empty()) {
+      cluster_, args.nodes, kinds.value() | (html_path_.empty() ? 0 : api::kTraceReplay),
+      std::move(environment), start_time);
+  if (html_path_.empty()) {
     return Status::Ok();
   }
   recording_.emplace(cluster_, nodes_);
-  CatchEnd();
+  CatchInterrupts();
   // Fail early if the file is not writable. An existing file keeps its content until the end.
-  const bool exists = ::access(html_.c_str(), F_OK) == 0;
+  const bool exists = ::access(html_path_.c_str(), F_OK) == 0;
   std::ofstream file;
   Status opened = OpenHtml(std::ios::app, &file);
   if (opened.ok() && !exists) {
-    ::unlink(html_.c_str());
+    ::unlink(html_path_.c_str());
   }
   return opened;
 }
 
-Status Watching::OpenHtml(std::ios::openmode mode, std::ofstream* file) const {
-  file->open(html_, mode);
-  return *file ? Status::Ok() : Status::Usage("can't write " + html_ + ": " + std::strerror(errno));
+Status TraceRunner::OpenHtml(std::ios::openmode mode, std::ofstream* file) const {
+  file->open(html_path_, mode);
+  return *file ? Status::Ok()
+               : Status::Usage("can't write " + html_path_ + ": " + std::strerror(errno));
 }
 
-Status Watching::SaveRecording() {
+Status TraceRunner::SaveRecording() {
   // The nodes may still have events from just before the signal.
-  const Micros until = now_() + kLastEvents;
+  const Micros until = now_() + kTraceDrainTime;
   while (now_() < until && recording_->size() < TraceRecording::kMaxEvents) {
-    for (const News& news : feed_->Next()) {
-      recording_->Add(news);
+    for (const FeedEvent& event : feed_->Poll()) {
+      recording_->Add(event);
     }
   }
   recording_->ReadDirectories();
   std::ofstream file;
   CAIRN_RETURN_IF_ERROR(OpenHtml(std::ios::trunc, &file));
   if (!(file << recording_->Html()).flush()) {
-    return Status::Other("can't write " + html_ + ": " + std::strerror(errno));
+    return Status::Other("can't write " + html_path_ + ": " + std::strerror(errno));
   }
   *streams_.err << (recording_->size() < TraceRecording::kMaxEvents ? ""
                                                                     : "the recording is full; ")
-                << "saved " << recording_->size() << " events in " << html_
+                << "saved " << recording_->size() << " events in " << html_path_
                 << ", which contains keys and values; open it in a browser\n";
   return Status::Ok();
 }
 
-Status Watching::Run() {
-  const Micros began = now_();
+Status TraceRunner::Run() {
+  const Micros start_time = now_();
   while (*streams_.out) {
-    for (const News& news : feed_->Next()) {
-      Take(news);
+    for (const FeedEvent& event : feed_->Poll()) {
+      OnFeedEvent(event);
     }
-    const Micros passed = now_() - began;
-    const std::size_t heard = answering_.size() + refusing_.size();
+    const Micros elapsed = now_() - start_time;
+    const std::size_t replied = responding_.size() + refusing_.size();
     if (refusing_.size() == nodes_.size()) {
       return refusal_;
     }
-    if (!said_ && (heard == nodes_.size() || (passed >= kFirstAnswers && !answering_.empty()))) {
-      SayWhoAnswers();
+    if (!announced_ &&
+        (replied == nodes_.size() || (elapsed >= kFirstReplyTimeout && !responding_.empty()))) {
+      PrintRespondingNodes();
     }
-    if (!said_ && passed >= timeout_) {
+    if (!announced_ && elapsed >= timeout_) {
       return Status::Unavailable(text::NodesText(nodes_) + " of " + cluster_.path +
                                  " did not answer; start them with `cairn server ID`");
     }
-    if (recording_ && (TakeEnd() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
+    if (recording_ && (TakeInterrupt() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
       return SaveRecording();
     }
-    Print(merge_.Take(now_()));
+    Print(merger_.TakeReady(now_()));
   }
   return Status::Other("can't write to standard output; the disk may be full, or the pipe closed");
 }
 
-void Watching::Take(const News& news) {
-  using Kind = News::Kind;
-  const std::string node = "node " + std::to_string(news.node);
+void TraceRunner::OnFeedEvent(const FeedEvent& event) {
+  using Kind = FeedEvent::Kind;
+  const std::string node = "node " + std::to_string(event.node);
   if (recording_) {
-    recording_->Add(news);
+    recording_->Add(event);
   }
-  switch (news.kind) {
-    case Kind::kTold:
-      if (news.part.gap) {
+  switch (event.kind) {
+    case Kind::kEvents:
+      if (event.part.gap) {
         *streams_.err
             << node
             << ": some events were dropped because they arrived faster than they were read\n";
       }
       if (!recording_) {
-        merge_.Add(news.node, news.part, now_());
+        merger_.Add(event.node, event.part, now_());
       }
       break;
-    case Kind::kAnswers:
-      answering_.insert(news.node);
-      *streams_.err << (said_ ? node + " answers\n" : "");
+    case Kind::kReachable:
+      responding_.insert(event.node);
+      *streams_.err << (announced_ ? node + " answers\n" : "");
       break;
-    case Kind::kSilent:
-      answering_.erase(news.node);
-      *streams_.err << (said_ ? node + " no longer answers\n" : "");
+    case Kind::kUnreachable:
+      responding_.erase(event.node);
+      *streams_.err << (announced_ ? node + " no longer answers\n" : "");
       break;
-    case Kind::kRefuses:
-      refusing_.insert(news.node);
-      refusal_ = news.refusal;
-      *streams_.err << news.refusal.message() << "\n";
+    case Kind::kRefused:
+      refusing_.insert(event.node);
+      refusal_ = event.refusal;
+      *streams_.err << event.refusal.message() << "\n";
       break;
   }
 }
 
-void Watching::SayWhoAnswers() {
-  said_ = true;
+void TraceRunner::PrintRespondingNodes() {
+  announced_ = true;
   std::vector<NodeId> others;
   std::ranges::copy_if(nodes_, std::back_inserter(others),
-                       [&](NodeId node) { return !answering_.contains(node); });
-  *streams_.err << "watching " << text::NodesText(answering_)
+                       [&](NodeId node) { return !responding_.contains(node); });
+  *streams_.err << "watching " << text::NodesText(responding_)
                 << (others.empty() ? "" : "; no answer from " + text::NodesText(others))
                 << "; press Ctrl-C to stop\n";
   streams_.err->flush();
 }
 
-void Watching::Print(const std::vector<TraceLine>& lines) {
+void TraceRunner::Print(const std::vector<TraceLine>& lines) {
   for (const TraceLine& line : lines) {
     if (json_) {
       *streams_.out << text::Dump(TraceJson(line)) << "\n";
@@ -229,67 +231,68 @@ void Watching::Print(const std::vector<TraceLine>& lines) {
 }  // namespace
 
 std::string TraceText(const TraceLine& line) {
-  constexpr std::size_t kTimeAt = 11;  // after the date
+  constexpr std::size_t kTimeOffset = 11;  // after the date
   constexpr std::size_t kTimeSize = 15;
-  return text::TimeText(line.event.time).substr(kTimeAt, kTimeSize) + " node " +
+  return text::TimeText(line.event.time).substr(kTimeOffset, kTimeSize) + " node " +
          std::to_string(line.node) + "  " + api::Describe(line.event);
 }
 
 text::Json TraceJson(const TraceLine& line) {
   const api::TraceEvent& event = line.event;
-  const api::TraceRow& row = api::RowOf(event.verb);
+  const api::TraceTypeInfo& row = api::GetTraceTypeInfo(event.type);
   text::Json json;
   json["time"] = event.time;
   json["node"] = line.node;
   json["event"] = row.name;
   json["kind"] = api::NameOfTraceKind(row.kind);
   json["text"] = api::Describe(event);
-  const auto add = [&json](std::string_view name, const auto& value, bool is_there) {
-    if (is_there && !name.empty()) {
+  const auto add = [&json](std::string_view name, const auto& value, bool is_present) {
+    if (is_present && !name.empty()) {
       json[std::string(name)] = value;
     }
   };
   add("to", event.to, event.to != 0);
   add("from", event.from, event.from != 0);
-  add(row.ballot, event.ballot.ToString(), !event.ballot.IsNone());
+  add(row.ballot_label, event.ballot.ToString(), !event.ballot.IsNone());
   add("accepted", event.accepted.ToString(), !event.accepted.IsNone());
-  add(event.verb == api::TraceVerb::kSynced ? "decided" : "first", event.first, event.first != 0);
-  add(row.slot, event.slot, true);
-  add(row.count, event.count, true);
+  add(event.type == api::TraceEventType::kSynced ? "decided" : "first", event.first,
+      event.first != 0);
+  add(row.slot_label, event.slot, true);
+  add(row.count_label, event.count, true);
   std::vector<NodeId> by;
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
-    if ((event.by >> node & 1U) != 0) {
+    if ((event.accepted_by >> node & 1U) != 0) {
       by.push_back(node);
     }
   }
   add("by", by, !by.empty());
   add("refused", api::Describe(event.refusal), event.refusal != api::Refusal::kNone);
-  add("lost", true, event.cut);
+  add("lost", true, event.link_cut);
   return json;
 }
 
-int RunTrace(const TraceCommand& command, const GlobalOptions& global, const Streams& streams) {
-  Watching watching(global, streams);
-  Status status = watching.Prepare(command, global);
+int RunTrace(const TraceArgs& args, const GlobalOptions& global, const Streams& streams) {
+  TraceRunner runner(global, streams);
+  Status status = runner.Prepare(args, global);
   if (status.ok()) {
-    status = watching.Run();
+    status = runner.Run();
   }
-  return status.ok() ? 0 : Refuse(streams, global.json, "trace", status);
+  return status.ok() ? 0 : ReportError(streams, global.json, "trace", status);
 }
 
-void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
-  auto command = std::make_shared<TraceCommand>();
-  CLI::App* verb = app->add_subcommand(
+void AddTrace(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams) {
+  auto args = std::make_shared<TraceArgs>();
+  CLI::App* app = parent->add_subcommand(
       "trace", "Show what all nodes do: each message, decision and sync, until Ctrl-C");
-  AddGlobalOptions(verb, global);
-  verb->add_option("KINDS", command->kinds,
-                   "any of peers, blocks, disk and heartbeats (default: the first three)")
+  AddGlobalOptions(app, global);
+  app->add_option("KINDS", args->kinds,
+                  "any of peers, blocks, disk and heartbeats (default: the first three)")
       ->type_name("");
-  AddNodes(verb, "--nodes", &command->nodes, "only these nodes")->type_name("N[,N...]");
-  verb->add_option("--html", command->html,
-                   "record until Ctrl-C, and save one HTML file that replays the events")
+  AddNodes(app, "--nodes", &args->nodes, "only these nodes")->type_name("N[,N...]");
+  app->add_option("--html", args->html,
+                  "record until Ctrl-C, and save one HTML file that replays the events")
       ->type_name("FILE");
-  verb->callback([=] { *exit_code = RunTrace(*command, *global, streams); });
+  app->callback([=] { *exit_code = RunTrace(*args, *global, streams); });
 }
 
 }  // namespace cairn::cli

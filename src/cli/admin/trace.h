@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "base/text/json.h"
-#include "cli/admin/trace_merge.h"
+#include "cli/admin/trace_merger.h"
 #include "cli/streams.h"
 
 namespace cairn::cli {
 
-struct TraceCommand {
+struct TraceArgs {
   std::vector<std::string> kinds;  ///< In the format of api::ParseTraceKinds.
   std::vector<NodeId> nodes;       ///< Empty means all nodes.
   std::string html = {};           ///< The path of the recording; empty means print the events.
@@ -19,10 +19,10 @@ struct TraceCommand {
 
 /// Runs until the process is stopped, the output is closed or the recording is full, and returns
 /// the exit code. Fails if no node answers within the timeout, or all nodes reject the client.
-[[nodiscard]] int RunTrace(const TraceCommand& command, const GlobalOptions& global,
+[[nodiscard]] int RunTrace(const TraceArgs& args, const GlobalOptions& global,
                            const Streams& streams);
 
-void AddTrace(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams);
+void AddTrace(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams);
 
 /// Returns a line such as "09:40:12.123456 node 2  Promise 4.2 -> 3, accepted 3.1, tip 41".
 [[nodiscard]] std::string TraceText(const TraceLine& line);

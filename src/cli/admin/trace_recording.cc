@@ -5,19 +5,20 @@
 
 #include "base/common/check.h"
 #include "cli/offline/inspect.h"
-#include "node/door/http/page.h"
-#include "node/door/http/trace_tail.h"
+#include "node/ports/http/page.h"
+#include "node/ports/http/trace_tail.h"
 
 namespace cairn::cli {
 namespace {
 
 /// Returns false for heartbeats, reads, leases and signatures, which the page does not show.
-bool IsRecorded(api::TraceVerb verb) {
-  using enum api::TraceVerb;
-  constexpr api::TraceVerb kOfPeers[] = {kPrepare,  kPromise,      kRefuse,
-                                         kTakeOver, kForwardWrite, kMorePeers};
-  return (api::RowOf(verb).kind & (api::kTraceBlocks | api::kTraceDisk | api::kTraceReplay)) != 0 ||
-         std::ranges::count(kOfPeers, verb) != 0;
+bool IsRecorded(api::TraceEventType type) {
+  using enum api::TraceEventType;
+  constexpr api::TraceEventType kPeerEvents[] = {kPrepare,  kPromise,      kRefuse,
+                                                 kTakeOver, kForwardWrite, kMorePeers};
+  return (api::GetTraceTypeInfo(type).kind &
+          (api::kTraceBlocks | api::kTraceDisk | api::kTraceReplay)) != 0 ||
+         std::ranges::count(kPeerEvents, type) != 0;
 }
 
 }  // namespace
@@ -25,41 +26,41 @@ bool IsRecorded(api::TraceVerb verb) {
 TraceRecording::TraceRecording(config::Cluster cluster, const std::vector<NodeId>& nodes)
     : cluster_(std::move(cluster)) {
   for (const NodeId node : nodes) {
-    lanes_[node] = {};
+    nodes_[node] = {};
   }
 }
 
-void TraceRecording::Add(const client::TraceFeed::News& report) {
-  using Kind = client::TraceFeed::News::Kind;
-  if (report.kind == Kind::kTold) {
-    return AddPart(report.node, report.part);
+void TraceRecording::Add(const client::TraceFeed::Update& event) {
+  using Kind = client::TraceFeed::Update::Kind;
+  if (event.kind == Kind::kEvents) {
+    return AddPart(event.node, event.part);
   }
-  Lane& lane = lanes_[report.node];
-  if (report.kind != Kind::kAnswers && std::exchange(lane.is_up, false)) {
-    Append(report.node,
-           {{"verb", report.kind == Kind::kSilent ? "silent" : "gap"}, {"time", lane.heard}});
+  NodeState& state = nodes_[event.node];
+  if (event.kind != Kind::kReachable && std::exchange(state.is_up, false)) {
+    Append(event.node, {{"verb", event.kind == Kind::kUnreachable ? "silent" : "gap"},
+                        {"time", state.last_seen}});
   }
 }
 
 void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
-  Lane& lane = lanes_[node];
-  const Micros began = part.events.empty() ? part.time : part.events.front().time;
+  NodeState& state = nodes_[node];
+  const Micros start_time = part.events.empty() ? part.time : part.events.front().time;
   text::Json start = text::Json::parse(part.start, nullptr, /*allow_exceptions=*/false);
-  if (lane.run != part.life && (lane.run != 0 || start.is_object())) {
-    start = start.is_object() ? start : text::Json{{"time", began}};
+  if (state.run_id != part.life && (state.run_id != 0 || start.is_object())) {
+    start = start.is_object() ? start : text::Json{{"time", start_time}};
     start["verb"] = "start";
     Append(node, std::move(start));
-  } else if (lane.has_crashed) {
+  } else if (state.has_crashed) {
     return;
-  } else if (lane.run != 0 && !lane.is_up) {
-    Append(node, {{"verb", "answers"}, {"time", began}});
+  } else if (state.run_id != 0 && !state.is_up) {
+    Append(node, {{"verb", "answers"}, {"time", start_time}});
   }
   if (part.gap) {
-    Append(node, {{"verb", "gap"}, {"time", began}});
+    Append(node, {{"verb", "gap"}, {"time", start_time}});
   }
   for (const api::TraceEvent& event : part.events) {
-    if (IsRecorded(event.verb)) {
-      text::Json json = door::TraceEventJson(event);
+    if (IsRecorded(event.type)) {
+      text::Json json = ports::TraceEventJson(event);
       json.erase("text");
       Append(node, std::move(json));
     }
@@ -67,10 +68,10 @@ void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
   if (!part.crash.empty()) {
     Append(node, {{"verb", "crash"}, {"time", part.crash_time}, {"when", part.crash}});
   }
-  lane = {.run = part.life,
-          .heard = part.time,
-          .is_up = part.crash.empty(),
-          .has_crashed = !part.crash.empty()};
+  state = {.run_id = part.life,
+           .last_seen = part.time,
+           .is_up = part.crash.empty(),
+           .has_crashed = !part.crash.empty()};
 }
 
 void TraceRecording::Append(NodeId node, text::Json event) {
@@ -79,8 +80,8 @@ void TraceRecording::Append(NodeId node, text::Json event) {
 }
 
 void TraceRecording::ReadDirectories() {
-  for (const auto& [node, lane] : lanes_) {
-    if (lane.is_up) {
+  for (const auto& [node, state] : nodes_) {
+    if (state.is_up) {
       continue;
     }
     Result<offline::Inspection> opened =
@@ -90,7 +91,8 @@ void TraceRecording::ReadDirectories() {
       continue;
     }
     offline::Inspection inspection = std::move(opened).value();
-    text::Json event{{"verb", "directory"}, {"time", lane.heard}, {"blocks", text::Json::array()}};
+    text::Json event{
+        {"verb", "directory"}, {"time", state.last_seen}, {"blocks", text::Json::array()}};
     const text::Json disk = offline::DiskSummaryJson(inspection.summary());
     for (const char* const field : {"promised", "accepted", "tip", "decided"}) {
       event[field] = disk[field];
@@ -108,16 +110,16 @@ void TraceRecording::ReadDirectories() {
 
 std::string TraceRecording::Html() const {
   text::Json data{{"name", cluster_.name}, {"ids", text::Json::array()}, {"events", events_}};
-  for (const auto& [node, lane] : lanes_) {
+  for (const auto& [node, state] : nodes_) {
     data["ids"].push_back(node);
   }
   // Escape "<", so that no key or value can close the script element that holds the data.
   std::string escaped;
-  for (const char letter : text::Dump(data)) {
-    escaped += letter == '<' ? std::string("\\u003c") : std::string(1, letter);
+  for (const char c : text::Dump(data)) {
+    escaped += c == '<' ? std::string("\\u003c") : std::string(1, c);
   }
   constexpr std::string_view kPlaceholder = "\"RECORDING\"";
-  const door::PageFile* const file = door::FindPageFile("/recording.template");
+  const ports::PageFile* const file = ports::FindPageFile("/recording.template");
   CAIRN_CHECK(file != nullptr, "the binary contains the template of recordings");
   std::string html(file->content);
   return html.replace(html.find(kPlaceholder), kPlaceholder.size(), escaped);

@@ -1,6 +1,6 @@
 #pragma once
 // `cairn trace --html`: collects the events of all nodes and embeds them in one HTML file, which
-// replays them (node/door/http/page/recording.js). The live page gets the same events, so both show
+// replays them (node/ports/http/page/recording.js). The live page gets the same events, so both show
 // the same steps.
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class TraceRecording {
   /// `nodes` are the nodes that are traced from the start.
   TraceRecording(config::Cluster cluster, const std::vector<NodeId>& nodes);
 
-  void Add(const client::TraceFeed::News& report);
+  void Add(const client::TraceFeed::Update& event);
   /// Records the disk state of each node that is down, if its default data directory is local.
   void ReadDirectories();
   [[nodiscard]] std::size_t size() const { return events_.size(); }
@@ -31,9 +31,9 @@ class TraceRecording {
   [[nodiscard]] std::string Html() const;
 
  private:
-  struct Lane {
-    std::uint64_t run = 0;  // identifies the node's process
-    Micros heard = 0;       // by the node's clock
+  struct NodeState {
+    std::uint64_t run_id = 0;  // identifies the node's process
+    Micros last_seen = 0;      // by the node's clock
     bool is_up = false;
     bool has_crashed = false;
   };
@@ -42,7 +42,7 @@ class TraceRecording {
   void Append(NodeId node, text::Json event);
 
   config::Cluster cluster_;
-  std::map<NodeId, Lane> lanes_;
+  std::map<NodeId, NodeState> nodes_;
   text::Json events_ = text::Json::array();
 };
 

@@ -16,7 +16,7 @@ struct UpgradeOptions {
 };
 
 /// Returns the newest version that both this binary and at least one node support.
-ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
+ClusterVersion DefaultUpgradeTarget(const std::vector<client::NodeReport>& reports) {
   ClusterVersion newest = 0;
   for (const client::NodeReport& node : reports) {
     newest = std::max(newest, node.report ? node.report->replica.speaks : 0);
@@ -25,16 +25,17 @@ ClusterVersion TargetOfUpgrade(const std::vector<client::NodeReport>& reports) {
 }
 
 /// Applies the leader's checks (replica::CheckUpgrade) to the nodes' reports.
-Status CheckMembersFor(const api::ManageCall& call, const client::Roll& roll) {
+Status CheckMembersCanUpgrade(const api::ManageCall& call,
+                              const client::MembershipView& membership) {
   Status absent;
-  for (const client::MemberState& state : roll.members) {
+  for (const client::MemberState& state : membership.members) {
     const std::string id = std::to_string(state.member.id);
-    if (state.connected && state.speaks < call.version) {
+    if (state.connected && state.supported_version < call.version) {
       return Status::Usage("node " + id + " runs a release that is too old for cluster version " +
                            std::to_string(call.version) +
                            ": restart it with the new release first");
     }
-    if (!state.connected && (call.without >> state.member.id & 1U) == 0) {
+    if (!state.connected && (call.skipped_nodes >> state.member.id & 1U) == 0) {
       absent = Status::Unavailable("node " + id + " is not connected to the leader: start it, " +
                                    "or leave it out with --without " + id);
     }
@@ -42,16 +43,16 @@ Status CheckMembersFor(const api::ManageCall& call, const client::Roll& roll) {
   return absent;
 }
 
-client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion version,
-                                      const UpgradeOptions& options, const Summary& summary) {
+client::OperationResult RequestUpgrade(client::Client* client, ClusterVersion version,
+                                       const UpgradeOptions& options, const Summary& summary) {
   api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = version};
   const std::vector<config::NodeAddress> nodes = client->nodes();
   for (const NodeId node : options.without) {
     if (std::ranges::find(nodes, node, &config::NodeAddress::id) == nodes.end()) {
-      return client::ResultOf(Status::Usage("the cluster has no node " + std::to_string(node) +
-                                            "; `cairn status` shows the nodes"));
+      return client::ToOperationResult(Status::Usage(
+          "the cluster has no node " + std::to_string(node) + "; `cairn status` shows the nodes"));
     }
-    call.without |= 1U << node;
+    call.skipped_nodes |= 1U << node;
   }
   if (!options.dry_run) {
     return client->Manage(call);
@@ -60,69 +61,71 @@ client::OperationResult AskForUpgrade(client::Client* client, ClusterVersion ver
   const client::OperationResult probe =
       client->Manage({.kind = call.kind, .version = kFirstVersion});
   if (probe.code == Code::kUnknownOutcome) {
-    return client::ResultOf(Status::Unavailable("no leader answers; see `cairn status`"));
+    return client::ToOperationResult(Status::Unavailable("no leader answers; see `cairn status`"));
   }
   return probe.ok() && version > summary.version
-             ? client::ResultOf(CheckMembersFor(call, summary.roll))
+             ? client::ToOperationResult(CheckMembersCanUpgrade(call, summary.roll))
              : probe;
 }
 
-int RunUpgrade(const Invocation& verb, const UpgradeOptions& options) {
-  const std::vector<client::NodeReport> reports = verb.client->StatusOfAll();
+int RunUpgrade(const Invocation& command, const UpgradeOptions& options) {
+  const std::vector<client::NodeReport> reports = command.client->StatusOfAll();
   const Summary summary = Summarize(reports);
   const ClusterVersion before = summary.version;
-  const ClusterVersion target = options.to != 0 ? options.to : TargetOfUpgrade(reports);
+  const ClusterVersion target = options.to != 0 ? options.to : DefaultUpgradeTarget(reports);
   const ClusterVersion after = std::max(before, target);
-  if (after > before && !verb.json) {
-    *verb.streams.err << "An upgrade can't be undone: every node will need a release that supports "
-                      << "cluster version " << after << "." << std::endl;
+  if (after > before && !command.json) {
+    *command.streams.err
+        << "An upgrade can't be undone: every node will need a release that supports "
+        << "cluster version " << after << "." << std::endl;
   }
-  client::OperationResult result = client::ResultOf(Status::Ok());
+  client::OperationResult result = client::ToOperationResult(Status::Ok());
   if (options.to != 0 && options.to < before) {
-    result = client::ResultOf(Status::Usage(
+    result = client::ToOperationResult(Status::Usage(
         "the cluster has version " + std::to_string(before) +
         ", and a version never falls; to go back, restore a backup from before the upgrade"));
   } else {
-    result = AskForUpgrade(verb.client, target, options, summary);
+    result = RequestUpgrade(command.client, target, options, summary);
   }
   const bool changed = result.ok() && after > before && !options.dry_run;
-  if (verb.json) {
+  if (command.json) {
     text::Json json = OperationJson({"upgrade", {}, {}}, result, false);
     json["cluster_version"] =
         result.ok() ? text::Json(changed ? after : before) : text::Json(nullptr);
     json["target_version"] = after;
     json["changed"] = changed;
-    *verb.streams.out << text::Dump(json) << "\n";
+    *command.streams.out << text::Dump(json) << "\n";
   } else if (!result.ok()) {
-    *verb.streams.err << "cairn upgrade: " << result.message << "\n";
+    *command.streams.err << "cairn upgrade: " << result.message << "\n";
   } else if (changed) {
-    *verb.streams.out << "cluster version " << after
-                      << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))
-                      << "\n";
+    *command.streams.out << "cluster version " << after
+                         << (result.slot == 0 ? "" : " from slot " + text::CountText(result.slot))
+                         << "\n";
   } else if (after > before) {
-    *verb.streams.out << "cluster version " << before << " would become " << after
-                      << "; nothing was changed\n";
+    *command.streams.out << "cluster version " << before << " would become " << after
+                         << "; nothing was changed\n";
   } else {
-    *verb.streams.out << "cluster version " << after << " already; nothing was changed\n";
+    *command.streams.out << "cluster version " << after << " already; nothing was changed\n";
   }
-  return Written(verb.streams, result.code);
+  return FinishOutput(command.streams, result.code);
 }
 
 }  // namespace
 
-void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context) {
+void AddUpgrade(CLI::App* parent, const std::shared_ptr<Context>& context) {
   auto options = std::make_shared<UpgradeOptions>();
-  CLI::App* command = AddVerb(
-      app, context, "upgrade",
+  CLI::App* app = AddCommand(
+      parent, context, "upgrade",
       "Raise the cluster version once all nodes run the new release; this can't be undone",
-      std::make_shared<Words>(),
-      [options](const Invocation& verb, const Words&) { return RunUpgrade(verb, *options); });
-  command->add_option("--to", options->to, "stop at this cluster version (default: the newest)")
+      std::make_shared<CommandArgs>(), [options](const Invocation& command, const CommandArgs&) {
+        return RunUpgrade(command, *options);
+      });
+  app->add_option("--to", options->to, "stop at this cluster version (default: the newest)")
       ->check(CLI::Range(kSecondVersion, kNewestVersion).description(""))
       ->type_name("N");
-  command->add_flag("--dry-run", options->dry_run,
-                    "only check that the nodes are ready, and show the resulting version");
-  AddNodes(command, "--without", &options->without,
+  app->add_flag("--dry-run", options->dry_run,
+                "only check that the nodes are ready, and show the resulting version");
+  AddNodes(app, "--without", &options->without,
            "upgrade although this node is down; it can rejoin only with the new release");
 }
 

@@ -3,10 +3,10 @@
 
 #include <memory>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 
-void AddUpgrade(CLI::App* app, const std::shared_ptr<Context>& context);
+void AddUpgrade(CLI::App* parent, const std::shared_ptr<Context>& context);
 
 }  // namespace cairn::cli

@@ -8,30 +8,30 @@
 #include "base/text/text.h"
 #include "cli/admin/verify_states.h"
 #include "client/admin.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 #include "core/chain/block_format.h"
 
 namespace cairn::cli {
 namespace {
 
 /// The check restarts if a node prunes a block that it needs.
-constexpr int kMaxComparisons = 10;
+constexpr int kMaxVerifyAttempts = 10;
 
-std::string Name(NodeId node) { return "node " + std::to_string(node); }
+std::string NodeLabel(NodeId node) { return "node " + std::to_string(node); }
 
-class Comparison {
+class ClusterVerifier {
  public:
-  explicit Comparison(client::Client* client) : client_(client) {}
+  explicit ClusterVerifier(client::Client* client) : client_(client) {}
 
   ClusterVerdict Run(bool full) {
     const std::vector<client::NodeReport> reports = client_->StatusOfAll();
-    const Members table = client::TakeRoll(reports).table;
+    const Members table = client::BuildMembershipView(reports).table;
     voters_ = table.CountVoters();
     for (const client::NodeReport& report : reports) {
       const Member* const member = table.Find(report.node);
       NodeVerdict node;
       node.node = report.node;
-      node.votes = member != nullptr && member->votes();
+      node.votes = member != nullptr && member->is_voter();
       node.reachable = report.report.has_value();
       node.is_starting = report.is_starting;
       node.decided = node.reachable ? report.report->replica.decided : 0;
@@ -42,11 +42,11 @@ class Comparison {
                                   report.reason);
       verdict_.nodes.push_back(std::move(node));
       if (report.report) {
-        NoteLostProofs(report.report->coded_notes);
+        RecordLostProofs(report.report->coded_notes);
         eras_[report.node] = report.report->era;
       }
     }
-    LeaveOutBelowBases();
+    ExcludeNodesBelowBase();
     if (ChooseReference()) {
       for (NodeVerdict& node : verdict_.nodes) {
         CompareWithReference(&node);
@@ -57,7 +57,7 @@ class Comparison {
         }
       }
     }
-    verdict_.status = Conclude();
+    verdict_.status = OverallStatus();
     if (verdict_.status.ok()) {
       verdict_.status = CompareStates(table);
     }
@@ -68,41 +68,41 @@ class Comparison {
 
  private:
   /// Records the node's error. kUnavailable and kCompacted also mark the node as unreachable.
-  void Note(NodeVerdict* node, const Status& status) {
+  void RecordError(NodeVerdict* node, const Status& status) {
     if (status.code() == Code::kCompacted) {
-      was_pruned_ = node->below_a_base = true;
-      return Note(node, Status::Unavailable("it pruned blocks while they were being read"));
+      was_pruned_ = node->below_base = true;
+      return RecordError(node, Status::Unavailable("it pruned blocks while they were being read"));
     }
     node->reachable = node->reachable && status.code() != Code::kUnavailable;
     node->problem = status;
   }
 
-  void NoteLostProofs(const api::CodedNotes& notes) {
+  void RecordLostProofs(const api::CodedNotes& notes) {
     if (const auto note = notes.find(api::NoteCode::kLostProofs); note != notes.end()) {
-      proofs_ = Status::Integrity(note->second);
+      proof_status_ = Status::Integrity(note->second);
     }
   }
 
   /// A node that has not reached another node's base shares no block with that node.
-  void LeaveOutBelowBases() {
+  void ExcludeNodesBelowBase() {
     const Slot base = std::ranges::max(verdict_.nodes, {}, &NodeVerdict::base).base;
     for (NodeVerdict& node : verdict_.nodes) {
       if (node.reachable && node.decided < base) {
-        node.below_a_base = true;
-        Note(&node, Status::Unavailable("it has not reached slot " + std::to_string(base) +
-                                        ", below which another node has pruned its blocks"));
+        node.below_base = true;
+        RecordError(&node, Status::Unavailable("it has not reached slot " + std::to_string(base) +
+                                               ", below which another node has pruned its blocks"));
       }
     }
   }
 
-  [[nodiscard]] std::size_t Answering() const {
+  [[nodiscard]] std::size_t CountReachableVoters() const {
     return static_cast<std::size_t>(
         std::count_if(verdict_.nodes.begin(), verdict_.nodes.end(),
                       [](const NodeVerdict& node) { return node.reachable && node.votes; }));
   }
 
   /// Returns the node's hash at `slot`. On failure, records the error and returns nullopt.
-  std::optional<Hash> HashOf(NodeVerdict* node, Slot slot) {
+  std::optional<Hash> FetchHash(NodeVerdict* node, Slot slot) {
     const auto known = hashes_.find({node->node, slot});
     if (known != hashes_.end()) {
       return known->second;
@@ -112,7 +112,7 @@ class Comparison {
         client::ReadChain(*client_, node->node, slot, slot,
                           [&hash](const Block& block, Slot /*decided*/) { hash = block.hash; });
     if (!status.ok()) {
-      Note(node, status);
+      RecordError(node, status);
       return std::nullopt;
     }
     hashes_[{node->node, slot}] = *hash;
@@ -121,7 +121,7 @@ class Comparison {
 
   /// Chooses the most advanced node of the largest group that agrees at the common slot.
   bool ChooseReference() {
-    if (Answering() < QuorumOf(voters_)) {
+    if (CountReachableVoters() < QuorumOf(voters_)) {
       return false;
     }
     std::optional<Slot> common;
@@ -136,22 +136,22 @@ class Comparison {
       if (!node.reachable) {
         continue;
       }
-      if (const auto hash = HashOf(&node, *common)) {
+      if (const auto hash = FetchHash(&node, *common)) {
         groups[*hash].push_back(&node);
       }
     }
-    const std::vector<NodeVerdict*>* most = nullptr;
+    const std::vector<NodeVerdict*>* largest = nullptr;
     for (const auto& [hash, nodes] : groups) {
-      if (most == nullptr || nodes.size() > most->size()) {
-        most = &nodes;
+      if (largest == nullptr || nodes.size() > largest->size()) {
+        largest = &nodes;
         verdict_.hash = hash;
       }
     }
-    if (most == nullptr) {
+    if (largest == nullptr) {
       return false;
     }
     reference_ = *std::max_element(
-        most->begin(), most->end(),
+        largest->begin(), largest->end(),
         [](const NodeVerdict* a, const NodeVerdict* b) { return a->decided < b->decided; });
     verdict_.reference = reference_->node;
     return true;
@@ -162,9 +162,9 @@ class Comparison {
       return;
     }
     node->compared = std::min(node->decided, reference_->decided);
-    const auto its = HashOf(node, node->compared);
-    const auto reference = HashOf(reference_, node->compared);
-    if (its && reference && *its != *reference) {
+    const auto hash = FetchHash(node, node->compared);
+    const auto reference = FetchHash(reference_, node->compared);
+    if (hash && reference && *hash != *reference) {
       FindFirstDifference(node);
     }
   }
@@ -176,23 +176,23 @@ class Comparison {
     Slot high = node->compared;
     while (low < high) {
       const Slot middle = low + (high - low) / 2;
-      const auto its = HashOf(node, middle);
-      const auto reference = HashOf(reference_, middle);
-      if (!its || !reference) {
+      const auto hash = FetchHash(node, middle);
+      const auto reference = FetchHash(reference_, middle);
+      if (!hash || !reference) {
         return;
       }
-      (*its == *reference ? low : high) = *its == *reference ? middle + 1 : middle;
+      (*hash == *reference ? low : high) = *hash == *reference ? middle + 1 : middle;
     }
-    const auto its = HashOf(node, low);
-    const auto reference = HashOf(reference_, low);
-    if (!its || !reference) {
+    const auto hash = FetchHash(node, low);
+    const auto reference = FetchHash(reference_, low);
+    if (!hash || !reference) {
       return;
     }
     node->first_difference = low;
     node->problem = Status::Integrity(
-        "DISAGREEMENT: " + Name(node->node) + " and " + Name(reference_->node) +
+        "DISAGREEMENT: " + NodeLabel(node->node) + " and " + NodeLabel(reference_->node) +
         " have different decided blocks from slot " + std::to_string(low) +
-        (base != 0 && low == base ? " on, or earlier: " : " on: ") + its->Hex() + " and " +
+        (base != 0 && low == base ? " on, or earlier: " : " on: ") + hash->Hex() + " and " +
         reference->Hex() +
         (eras_[node->node] == eras_[reference_->node]
              ? ". This must never happen: stop both and run `cairn verify` on their directories."
@@ -201,7 +201,7 @@ class Comparison {
   }
 
   /// Ignores the node list, because the file's nodes need not be those that formed the cluster.
-  [[nodiscard]] bool IsGenesisOfFile(const Block& block) const {
+  [[nodiscard]] bool IsExpectedGenesis(const Block& block) const {
     const Result<chain::GenesisParameters> found = chain::ReadGenesis(block);
     if (!found.ok()) {
       return false;
@@ -221,9 +221,9 @@ class Comparison {
         *client_, node->node, std::nullopt, node->decided,
         [&](const Block& block, Slot /*decided*/) {
           node->base = node->blocks == 0 ? block.slot() : node->base;
-          if (block.slot() == 0 && !IsGenesisOfFile(block)) {
+          if (block.slot() == 0 && !IsExpectedGenesis(block)) {
             node->problem = Status::Integrity(
-                Name(node->node) +
+                NodeLabel(node->node) +
                 " has a different genesis block from the one that the cluster file " +
                 client_->cluster().path + " defines: " + block.hash.Hex());
           }
@@ -232,12 +232,13 @@ class Comparison {
           last = block.hash;
         });
     if (!status.ok()) {
-      return Note(node, status);
+      return RecordError(node, status);
     }
     const auto known = hashes_.find({node->node, node->decided});
     if (known != hashes_.end() && last != known->second) {
-      node->problem = Status::Integrity(Name(node->node) + " gave two different blocks for slot " +
-                                        std::to_string(node->decided) + ", which is decided.");
+      node->problem =
+          Status::Integrity(NodeLabel(node->node) + " gave two different blocks for slot " +
+                            std::to_string(node->decided) + ", which is decided.");
     }
     verdict_.blocks += node->blocks;
     verdict_.requests += requests;
@@ -258,18 +259,18 @@ class Comparison {
     return equal.status();
   }
 
-  [[nodiscard]] Status Conclude() const {
+  [[nodiscard]] Status OverallStatus() const {
     for (const NodeVerdict& node : verdict_.nodes) {
       if (!node.problem.ok() && node.problem.code() != Code::kUnavailable &&
           node.problem.code() != Code::kDenied) {
         return Status::Integrity(node.first_difference
                                      ? node.problem.message()
-                                     : Name(node.node) + ": " + node.problem.message());
+                                     : NodeLabel(node.node) + ": " + node.problem.message());
       }
     }
     for (const NodeVerdict& node : verdict_.nodes) {
       if (node.problem.code() == Code::kDenied) {
-        return Status::Denied(Name(node.node) + ": " + node.problem.message());
+        return Status::Denied(NodeLabel(node.node) + ": " + node.problem.message());
       }
     }
     if (was_pruned_) {
@@ -277,18 +278,18 @@ class Comparison {
           "the nodes kept pruning blocks during the check; try again, or keep blocks for longer "
           "with `cairn retain`");
     }
-    if (Answering() < QuorumOf(voters_)) {
+    if (CountReachableVoters() < QuorumOf(voters_)) {
       return Status::Unavailable(
-          "no majority to compare: " + std::to_string(Answering()) + " of " +
+          "no majority to compare: " + std::to_string(CountReachableVoters()) + " of " +
           std::to_string(voters_) + (voters_ == verdict_.nodes.size() ? " nodes" : " voters") +
           (std::ranges::any_of(verdict_.nodes, &NodeVerdict::is_starting) ? " can serve, "
                                                                           : " answer, ") +
           std::to_string(QuorumOf(voters_)) + (voters_ == 1 ? " is needed" : " are needed"));
     }
     return reference_ != nullptr && reference_->reachable
-               ? proofs_
+               ? proof_status_
                : Status::Unavailable(
-                     Name(verdict_.reference) +
+                     NodeLabel(verdict_.reference) +
                      " stopped answering while its chain was being verified; try again");
   }
 
@@ -296,7 +297,7 @@ class Comparison {
   ClusterVerdict verdict_;
   std::size_t voters_ = 0;
   bool was_pruned_ = false;
-  Status proofs_;  // an error if the cluster can't produce proofs
+  Status proof_status_;  // an error if the cluster can't produce proofs
   std::map<NodeId, Hash> eras_;
   NodeVerdict* reference_ = nullptr;
   std::map<std::pair<NodeId, Slot>, Hash> hashes_;
@@ -305,7 +306,7 @@ class Comparison {
 std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
   if (!node.reachable) {
     return node.problem.code() != Code::kUnavailable ? "NOT COMPARED"
-           : node.below_a_base || node.is_starting   ? "not compared: " + node.problem.message()
+           : node.below_base || node.is_starting     ? "not compared: " + node.problem.message()
                                                      : "no answer";
   }
   std::string line = "decided up to slot " + text::CountText(node.decided);
@@ -316,8 +317,8 @@ std::string NodeLine(const NodeVerdict& node, const ClusterVerdict& verdict) {
   } else if (verdict.reference == 0) {
     line += ", not compared";
   } else if (node.node != verdict.reference) {
-    line +=
-        ", equal to " + Name(verdict.reference) + " up to slot " + text::CountText(node.compared);
+    line += ", equal to " + NodeLabel(verdict.reference) + " up to slot " +
+            text::CountText(node.compared);
   }
   return line + (node.blocks > 0 && node.problem.ok()
                      ? ", " + text::Plural(node.blocks, "block") + " verified" +
@@ -343,10 +344,10 @@ std::string StatesLine(const ClusterVerdict& verdict) {
 
 ClusterVerdict VerifyCluster(client::Client* client, bool full) {
   for (int attempt = 1;; ++attempt) {
-    Comparison comparison(client);
-    ClusterVerdict verdict = comparison.Run(full);
-    if (!comparison.was_pruned() || verdict.status.code() == Code::kIntegrity ||
-        attempt == kMaxComparisons) {
+    ClusterVerifier verifier(client);
+    ClusterVerdict verdict = verifier.Run(full);
+    if (!verifier.was_pruned() || verdict.status.code() == Code::kIntegrity ||
+        attempt == kMaxVerifyAttempts) {
       return verdict;
     }
   }
@@ -355,7 +356,7 @@ ClusterVerdict VerifyCluster(client::Client* client, bool full) {
 std::string VerdictText(const ClusterVerdict& verdict) {
   std::string text;
   for (const NodeVerdict& node : verdict.nodes) {
-    text += Name(node.node) + ": " + NodeLine(node, verdict) + "\n";
+    text += NodeLabel(node.node) + ": " + NodeLine(node, verdict) + "\n";
   }
   if (verdict.status.ok()) {
     text += "the nodes that answer have the same chain up to slot " +
@@ -383,23 +384,23 @@ text::Json VerdictJson(const ClusterVerdict& verdict) {
   json["requests"] = verdict.requests;
   json["nodes"] = text::Json::array();
   for (const NodeVerdict& node : verdict.nodes) {
-    text::Json one;
-    one["id"] = node.node;
-    one["reachable"] = node.reachable;
-    one["decided"] = node.reachable ? text::Json(node.decided) : text::Json(nullptr);
+    text::Json entry;
+    entry["id"] = node.node;
+    entry["reachable"] = node.reachable;
+    entry["decided"] = node.reachable ? text::Json(node.decided) : text::Json(nullptr);
     const bool compared = node.reachable && verdict.reference != 0;
-    one["compared"] = compared ? text::Json(node.compared) : text::Json(nullptr);
-    one["equal"] =
+    entry["compared"] = compared ? text::Json(node.compared) : text::Json(nullptr);
+    entry["equal"] =
         compared ? text::Json(!node.first_difference && node.problem.ok()) : text::Json(nullptr);
-    one["first_difference"] =
+    entry["first_difference"] =
         node.first_difference ? text::Json(*node.first_difference) : text::Json(nullptr);
-    one["blocks"] = node.blocks;
-    one["equal_state"] = node.has_equal_state ? text::Json(true) : text::Json(nullptr);
+    entry["blocks"] = node.blocks;
+    entry["equal_state"] = node.has_equal_state ? text::Json(true) : text::Json(nullptr);
     if (node.base != 0) {
-      one["base"] = node.base;
+      entry["base"] = node.base;
     }
-    one["message"] = message(node.problem);
-    json["nodes"].push_back(std::move(one));
+    entry["message"] = message(node.problem);
+    json["nodes"].push_back(std::move(entry));
   }
   return json;
 }

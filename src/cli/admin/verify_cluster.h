@@ -24,9 +24,9 @@ struct NodeVerdict {
   bool votes = true;  ///< Non-voters are compared, but don't count towards a majority.
   bool reachable = false;
   Slot decided = 0;
-  Slot base = 0;              ///< The node has pruned its blocks below this slot.
-  bool below_a_base = false;  ///< Pruning prevents a comparison; the node counts as unreachable.
-  Slot compared = 0;          ///< The slot at which the node was compared with the reference.
+  Slot base = 0;            ///< The node has pruned its blocks below this slot.
+  bool below_base = false;  ///< Pruning prevents a comparison; the node counts as unreachable.
+  Slot compared = 0;        ///< The slot at which the node was compared with the reference.
   std::optional<Slot> first_difference;  ///< The first slot that differs from the reference.
   std::uint64_t blocks = 0;              ///< Blocks fetched from this node and verified.
   Status problem;                        ///< Why the node failed verification or did not answer.

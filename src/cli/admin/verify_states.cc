@@ -13,7 +13,7 @@
 namespace cairn::cli {
 namespace {
 
-constexpr Micros kComparisonPoll = 50'000;
+constexpr Micros kComparisonPollInterval = 50'000;
 
 /// Tracks one node's hashing. Several rounds count as progress, because one may be running before
 /// the request, and the next may fail.
@@ -21,9 +21,9 @@ struct HashProgress {
   static constexpr int kMaxRounds = 4;
 
   /// Returns whether the node has made progress.
-  bool Advance(std::uint64_t now) {
-    ended_rounds += now < bytes ? 1 : 0;
-    return std::exchange(bytes, now) != now && ended_rounds < kMaxRounds;
+  bool Advance(std::uint64_t hashed_bytes) {
+    ended_rounds += hashed_bytes < bytes ? 1 : 0;
+    return std::exchange(bytes, hashed_bytes) != hashed_bytes && ended_rounds < kMaxRounds;
   }
 
   std::uint64_t bytes = 0;
@@ -48,18 +48,18 @@ Status CheckDifferences(const api::StatusReport& report, const api::ComparisonSt
 Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vector<NodeId>& nodes,
                                          const Members& members) {
   const client::Environment& environment = client->environment();
-  system::Progress progress(system::Progress::Terminal());
+  system::ProgressLine progress(system::ProgressLine::Terminal());
   std::map<NodeId, api::ComparisonStatus> requests;
-  std::vector<NodeId> answering = nodes;
+  std::vector<NodeId> reachable = nodes;
   std::map<NodeId, HashProgress> hashed;
   for (Micros deadline = environment.now() + client->timeout();;) {
     std::vector<NodeId> confirmed;
     std::vector<NodeId> awaited;
-    for (const NodeId node : std::vector(answering)) {
+    for (const NodeId node : std::vector(reachable)) {
       const Result<api::StatusReport> report = client::Expect<api::StatusReport>(
           client->Ask(node, api::StatusCall{.compare = !requests.contains(node)}, /*repeat=*/true));
       if (!report.ok()) {
-        std::erase(answering, node);
+        std::erase(reachable, node);
         continue;
       }
       const api::ComparisonStatus& status = report->comparison;
@@ -91,7 +91,7 @@ Result<std::vector<NodeId>> VerifyStates(client::Client* client, const std::vect
           (awaited.empty() ? "of a majority" : "of " + text::NodesText(awaited)) +
           " were not compared in time: check `cairn status`, or pass a longer --timeout");
     }
-    environment.sleep(kComparisonPoll);
+    environment.sleep(kComparisonPollInterval);
   }
 }
 

@@ -4,10 +4,10 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 
-void AddWait(CLI::App* app, const std::shared_ptr<Context>& context);
+void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context);
 
 }  // namespace cairn::cli

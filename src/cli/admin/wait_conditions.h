@@ -25,14 +25,14 @@ struct WaitConditions {
   std::vector<NodeId> readmitted = {};
   /// All members except `down` have applied the leader's tip, and none waits to regain its vote.
   bool same_tip = false;
-  bool signs = false;
+  bool has_cluster_key = false;
 
-  [[nodiscard]] bool NeedLeader() const {
-    return leader || old_leader != 0 || same_tip || signs || !caught_up.empty() ||
+  [[nodiscard]] bool NeedsLeader() const {
+    return leader || old_leader != 0 || same_tip || has_cluster_key || !caught_up.empty() ||
            !readmitted.empty();
   }
   [[nodiscard]] bool IsEmpty() const {
-    return !NeedLeader() && !no_leader && up.empty() && down.empty();
+    return !NeedsLeader() && !no_leader && up.empty() && down.empty();
   }
 };
 
@@ -46,7 +46,8 @@ struct WaitOutcome {
 
 /// Polls the nodes, at least once, until the conditions hold. An error from `on_poll` ends the
 /// wait. Overrides the client's timeout during the call.
-[[nodiscard]] WaitOutcome Await(client::Client* client, const WaitConditions& conditions,
-                                Micros timeout, const std::function<Status()>& goes_on = nullptr);
+[[nodiscard]] WaitOutcome WaitForConditions(client::Client* client,
+                                            const WaitConditions& conditions, Micros timeout,
+                                            const std::function<Status()>& on_poll = nullptr);
 
 }  // namespace cairn::cli

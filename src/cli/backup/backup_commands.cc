@@ -39,11 +39,12 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
         << "\n";
     return;
   }
-  out << "ok: " << SlotsOfBackup(series.base, 0, last.slot()) << " of cluster "
+  out << "ok: " << DescribeBackupSlots(series.base, 0, last.slot()) << " of cluster "
       << Printable(series.name, series.name.size()) << ", revision " << verdict.revision
       << ", newest block of " << text::TimeText(last.header.time);
   if (is_signed) {
-    out << "; a majority signed it at " << text::TimeText(series.head.Time() * kSecond) << "\n";
+    out << "; a majority signed it at " << text::TimeText(series.head.MedianTime() * kSecond)
+        << "\n";
   } else {
     out << "\nnot proven: the blocks from slot " << text::CountText(series.signed_blocks)
         << " on. They come from the archive, and no later backup vouches for them\n";
@@ -59,82 +60,84 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   out << "\n";
 }
 
-int RunBackup(const Invocation& verb, const Words& words) {
-  if (words.file.empty()) {
+int RunBackup(const Invocation& command, const CommandArgs& args) {
+  if (args.file.empty()) {
     return Reject(
-        verb, "backup",
+        command, "backup",
         Status::Usage("write `cairn backup FILE`, or `cairn backup -` for standard output"));
   }
-  const Result<chain::Trusted> trusted = GivenTrust(words.trust);
-  return trusted.ok() ? MakeBackup(verb, {words.file, words.old, trusted.value()})
-                      : Reject(verb, "backup", trusted.status());
+  const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
+  return trusted.ok() ? MakeBackup(command, {args.file, args.old, trusted.value()})
+                      : Reject(command, "backup", trusted.status());
 }
 
 }  // namespace
 
-int RunVerifyBackup(const Context& context, const char* command, const VerifyBackupWords& words) {
-  const Result<chain::Trusted> trusted = TrustForBackup(words.trust, context.global->config);
+int RunVerifyBackup(const Context& context, const char* command_name,
+                    const VerifyBackupArgs& args) {
+  const Result<chain::TrustAnchors> trusted =
+      ResolveBackupTrust(args.trust, context.global->config);
   const Result<offline::BackupVerdict> verdict =
-      trusted.ok() ? offline::VerifyBackup(words.files, trusted.value(), words.is_unsigned)
+      trusted.ok() ? offline::VerifyBackup(args.files, trusted.value(), args.is_unsigned)
                    : trusted.status();
   if (!verdict.ok()) {
-    return Refuse(context.streams, context.global->json, command, verdict.status());
+    return ReportError(context.streams, context.global->json, command_name, verdict.status());
   }
-  PrintBackupVerdict(context, verdict.value(), words.files, !trusted->cluster_key.empty());
-  return Written(context.streams, Code::kOk);
+  PrintBackupVerdict(context, verdict.value(), args.files, !trusted->cluster_key.empty());
+  return FinishOutput(context.streams, Code::kOk);
 }
 
-void AddUnsigned(CLI::App* verb, bool* is_unsigned) {
-  verb->add_flag("--unsigned", *is_unsigned, "also accept unsigned archive files at the end");
+void AddUnsignedFlag(CLI::App* app, bool* is_unsigned) {
+  app->add_flag("--unsigned", *is_unsigned, "also accept unsigned archive files at the end");
 }
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto words = std::make_shared<Words>();
-  CLI::App* backup =
-      AddVerb(app, context, "backup", "Back up the running cluster into a file", words, RunBackup);
-  backup->add_option("FILE", words->file, "the file to write, or - for standard output")
+  auto args = std::make_shared<CommandArgs>();
+  CLI::App* backup = AddCommand(app, context, "backup", "Back up the running cluster into a file",
+                                args, RunBackup);
+  backup->add_option("FILE", args->file, "the file to write, or - for standard output")
       ->type_name("");
   backup
-      ->add_option("--after", words->old,
-                   "write only the blocks that follow this backup or archive")
+      ->add_option("--after", args->old, "write only the blocks that follow this backup or archive")
       ->check(NotEmpty("name the last backup, or leave the option out for a full one"))
       ->type_name("FILE");
-  AddNode(backup, "--node", &words->node, "ask this node first (default: a follower)");
-  AddTrust(backup, &words->trust);
+  AddNode(backup, "--node", &args->node, "ask this node first (default: a follower)");
+  AddTrustOptions(backup, &args->trust);
 
-  auto given = std::make_shared<VerifyBackupWords>();
+  auto verify_args = std::make_shared<VerifyBackupArgs>();
   CLI::App* verify =
       backup->add_subcommand("verify", "The same as `cairn verify`, for backup files only");
-  verify->add_option("FILE", given->files, kSeriesHelp)->required()->type_name("");
-  AddTrust(verify, &given->trust);
-  AddUnsigned(verify, &given->is_unsigned);
+  verify->add_option("FILE", verify_args->files, kSeriesHelp)->required()->type_name("");
+  AddTrustOptions(verify, &verify_args->trust);
+  AddUnsignedFlag(verify, &verify_args->is_unsigned);
   verify->add_flag("--json", context->global->json, "print JSON");
-  verify->callback([context, words, given] {
+  verify->callback([context, args, verify_args] {
     // These options may also precede `verify`.
-    if (given->trust.cluster_key.empty()) {
-      given->trust.cluster_key = words->trust.cluster_key;
+    if (verify_args->trust.cluster_key.empty()) {
+      verify_args->trust.cluster_key = args->trust.cluster_key;
     }
-    for (const std::string& recovery : words->trust.recoveries) {
-      given->trust.recoveries.push_back(recovery);
+    for (const std::string& recovery : args->trust.recoveries) {
+      verify_args->trust.recoveries.push_back(recovery);
     }
-    *context->exit_code = RunVerifyBackup(*context, "backup verify", *given);
+    *context->exit_code = RunVerifyBackup(*context, "backup verify", *verify_args);
   });
 
-  auto exported = std::make_shared<Words>();
-  CLI::App* dump =
-      AddVerb(app, context, "export", "Print all keys or a range at one revision, as JSON lines",
-              exported, RunExport);
-  AddBytes(dump, "KEY", &exported->key,
+  auto export_args = std::make_shared<CommandArgs>();
+  CLI::App* export_app =
+      AddCommand(app, context, "export", "Print all keys or a range at one revision, as JSON lines",
+                 export_args, RunExport);
+  AddBytes(export_app, "KEY", &export_args->key,
            "the key to export, or the start of a range (default: all keys)");
-  dump->get_option("KEY")->required(false)->check(NotEmpty("leave KEY out to export all keys"));
-  AddRange(dump, exported);
+  export_app->get_option("KEY")->required(false)->check(
+      NotEmpty("leave KEY out to export all keys"));
+  AddRange(export_app, export_args);
   for (const char* range : {"--prefix", "--to", "--from-key"}) {
-    dump->get_option(range)->needs("KEY");
+    export_app->get_option(range)->needs("KEY");
   }
-  dump->add_option("--at", exported->at, "export this revision (default: the newest)")
+  export_app->add_option("--at", export_args->at, "export this revision (default: the newest)")
       ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""))
       ->type_name("REVISION");
-  AddNode(dump, "--node", &exported->node, "ask this node first");
+  AddNode(export_app, "--node", &export_args->node, "ask this node first");
 }
 
 }  // namespace cairn::cli

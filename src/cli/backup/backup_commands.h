@@ -5,24 +5,24 @@
 #include <string>
 #include <vector>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 
 /// The help text for the FILE argument of commands that read a series of backups.
 inline constexpr char kSeriesHelp[] =
     "a full backup, then incremental ones and archives in their order; - reads standard input";
-void AddUnsigned(CLI::App* verb, bool* is_unsigned);
+void AddUnsignedFlag(CLI::App* app, bool* is_unsigned);
 
-struct VerifyBackupWords {
+struct VerifyBackupArgs {
   std::vector<std::string> files = {};
-  TrustWords trust = {};
+  TrustArgs trust = {};
   bool is_unsigned = false;
 };
 /// Verifies a series of backup files, prints the result and returns the exit code. Error messages
 /// name the command `command_name`.
-[[nodiscard]] int RunVerifyBackup(const Context& context, const char* command,
-                                  const VerifyBackupWords& words);
+[[nodiscard]] int RunVerifyBackup(const Context& context, const char* command_name,
+                                  const VerifyBackupArgs& args);
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 

@@ -5,7 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/return_if_error.h"
-#include "formats/backup/contents.h"
+#include "formats/backup/frame_contents.h"
 
 namespace cairn::cli {
 namespace {
@@ -13,8 +13,8 @@ namespace {
 using BackupStep = api::BackupCall::Step;
 
 /// Adds the node's stored heads up to the size of `newest`, and returns the node's base.
-Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
-                                        const chain::Head& newest, BackupNodes* nodes) {
+Result<backup::BaseDescriptor> FetchStoredHeads(client::Client* client, NodeId node,
+                                                const chain::Head& newest, BackupNodes* nodes) {
   for (Slot first = 0;;) {
     const Result<api::BackupPart> part = client::Expect<api::BackupPart>(client->Ask(
         node, api::BackupCall{BackupStep::kHeads, first, newest.size, 0, nodes->id}, true));
@@ -24,7 +24,7 @@ Result<backup::BaseName> AddKeptHeadsOf(client::Client* client, NodeId node,
       return Status::Integrity("node " + std::to_string(node) + " reported an impossible base");
     }
     if (part->items.empty()) {
-      return backup::BaseName{part->base, part->digest, part->index_bytes};
+      return backup::BaseDescriptor{part->base, part->digest, part->index_bytes};
     }
     for (Reader notes(part->items); !notes.AtEnd();) {
       const std::string_view note = notes.String();
@@ -58,11 +58,12 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
 }
 
 /// Removes the nodes that have pruned slot `first`. Returns kCompacted if all reachable nodes have.
-Status LeaveOutPruned(const std::map<NodeId, Slot>& bases, Slot first, std::vector<NodeId>* order) {
+Status ExcludePrunedNodes(const std::map<NodeId, Slot>& bases, Slot first,
+                          std::vector<NodeId>* order) {
   std::erase_if(*order,
                 [&](NodeId node) { return bases.contains(node) && bases.at(node) > first; });
   const auto lowest =
-      std::ranges::min_element(bases, {}, [](const auto& each) { return each.second; });
+      std::ranges::min_element(bases, {}, [](const auto& entry) { return entry.second; });
   if (lowest == bases.end() || lowest->second <= first) {
     return Status::Ok();
   }
@@ -83,35 +84,35 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   BackupNodes nodes{.id = id};
   std::map<NodeId, Slot> bases;
   bool has_current = false;
-  Status refusal = Status::Unavailable("no node answers; see `cairn status`, and try again");
+  Status last_error = Status::Unavailable("no node answers; see `cairn status`, and try again");
   for (const client::NodeReport& node : reports) {
     const bool serves = node.report && node.report->replica.role != api::NodeRole::kPaused;
-    const Result<backup::BaseName> base =
-        serves ? AddKeptHeadsOf(client, node.node, head, &nodes) : refusal;
+    const Result<backup::BaseDescriptor> base =
+        serves ? FetchStoredHeads(client, node.node, head, &nodes) : last_error;
     if (base.status().code() == Code::kDenied) {
       return base.status();
     }
     nodes.order.push_back(node.node);
     if (!base.ok()) {
-      refusal = base.status();
+      last_error = base.status();
       continue;
     }
     const bool is_current = IsCurrentForBackup(node.report->replica, head.size - 1);
-    if (first == 0 && (nodes.answering.empty() || (is_current && !has_current))) {
+    if (first == 0 && (nodes.reachable.empty() || (is_current && !has_current))) {
       nodes.base = base.value();
     }
     has_current = has_current || is_current;
-    nodes.answering.push_back(node.node);
+    nodes.reachable.push_back(node.node);
     nodes.highest_base = std::max(nodes.highest_base, base->slot);
     bases[node.node] = base->slot;
   }
-  if (Status kept = LeaveOutPruned(bases, std::max(first, nodes.base.slot), &nodes.order);
+  if (Status kept = ExcludePrunedNodes(bases, std::max(first, nodes.base.slot), &nodes.order);
       !kept.ok()) {
-    GiveUpBackup(client, nodes);
+    AbortBackup(client, nodes);
     return kept;
   }
-  if (nodes.answering.empty()) {
-    return refusal;
+  if (nodes.reachable.empty()) {
+    return last_error;
   }
   // The node that built the proof stores these heads, but it may be down by now.
   for (const chain::ProofLeg& leg : proof.legs) {
@@ -122,17 +123,17 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   return nodes;
 }
 
-void GiveUpBackup(client::Client* client, const BackupNodes& nodes) {
-  (void)AnnounceBackup(client, nodes, 0);  // Nodes don't record a backup that ends at slot 0.
+void AbortBackup(client::Client* client, const BackupNodes& nodes) {
+  (void)CompleteBackup(client, nodes, 0);  // Nodes don't record a backup that ends at slot 0.
 }
 
-bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last) {
-  bool noted = false;
-  for (const NodeId node : nodes.answering) {
+bool CompleteBackup(client::Client* client, const BackupNodes& nodes, Slot last) {
+  bool recorded = false;
+  for (const NodeId node : nodes.reachable) {
     const api::BackupCall done{.step = BackupStep::kDone, .last = last, .backup = nodes.id};
-    noted = client::Expect<api::BackupPart>(client->Ask(node, done, true)).ok() || noted;
+    recorded = client::Expect<api::BackupPart>(client->Ask(node, done, true)).ok() || recorded;
   }
-  return noted;
+  return recorded;
 }
 
 }  // namespace cairn::cli

@@ -15,11 +15,11 @@ namespace cairn::cli {
 struct BackupNodes {
   /// The order in which to try nodes: the preferred node, up-to-date followers, leader, the rest.
   std::vector<NodeId> order = {};
-  std::vector<NodeId> answering = {};
+  std::vector<NodeId> reachable = {};
   std::map<Slot, std::string> heads = {};  ///< The stored heads' signed notes, keyed by size.
   std::uint64_t id = 0;                    ///< See api::BackupCall::backup.
   /// The base with which a full backup begins, taken from the first up-to-date node.
-  backup::BaseName base = {};
+  backup::BaseDescriptor base = {};
   Slot highest_base = 0;  ///< The highest base of any node.
 };
 
@@ -29,8 +29,8 @@ struct BackupNodes {
                                                   const chain::Head& head, Slot first = 0,
                                                   std::uint64_t id = 0);
 /// Notifies the nodes that they may prune again.
-void GiveUpBackup(client::Client* client, const BackupNodes& nodes);
+void AbortBackup(client::Client* client, const BackupNodes& nodes);
 /// Notifies the nodes that a backup up to `last` is complete. Returns false if no node recorded it.
-[[nodiscard]] bool AnnounceBackup(client::Client* client, const BackupNodes& nodes, Slot last);
+[[nodiscard]] bool CompleteBackup(client::Client* client, const BackupNodes& nodes, Slot last);
 
 }  // namespace cairn::cli

@@ -16,6 +16,6 @@ namespace cairn::cli {
 [[nodiscard]] Status CopyBase(
     client::Client* client, const std::function<Micros()>& now, const BackupNodes& nodes,
     backup::FileWriter* writer,
-    const std::function<void(std::uint64_t done, std::uint64_t all, NodeId node)>& progress);
+    const std::function<void(std::uint64_t done, std::uint64_t total, NodeId node)>& progress);
 
 }  // namespace cairn::cli

@@ -14,10 +14,11 @@
 namespace cairn::cli {
 namespace {
 
-class ExportLines {
+class ExportWriter {
  public:
   /// Without `all_leases`, only the leases of exported keys are printed.
-  ExportLines(const Invocation& verb, bool all_leases) : verb_(verb), all_leases_(all_leases) {}
+  ExportWriter(const Invocation& command, bool all_leases)
+      : command_(command), all_leases_(all_leases) {}
 
   /// Prints the header line and the leases. Later calls do nothing.
   Status Begin(Revision revision) {
@@ -26,9 +27,9 @@ class ExportLines {
     }
     Print({{"cairn", 1}, {"revision", revision}});
     Status listed = all_leases_ ? PrintLeases(0) : Status::Ok();
-    if (leases_.size() == api::kMostListedLeases && !ErrorsShareOutput(verb_.streams)) {
-      *verb_.streams.err << "note: beyond the first " << text::CountText(leases_.size())
-                         << " leases, the export includes only those that have keys\n";
+    if (leases_.size() == api::kMaxListedLeases && !StderrSharesStdout(command_.streams)) {
+      *command_.streams.err << "note: beyond the first " << text::CountText(leases_.size())
+                            << " leases, the export includes only those that have keys\n";
     }
     return listed;
   }
@@ -38,8 +39,8 @@ class ExportLines {
       CAIRN_RETURN_IF_ERROR(PrintLeases(entry.lease));
       PrintLease(entry.lease, api::kMinLeaseSeconds);  // in case the lease has expired since
     }
-    Print({{"key", text::BytesJson(entry.key)},
-           {"value", text::BytesJson(entry.value)},
+    Print({{"key", text::BytesToJson(entry.key)},
+           {"value", text::BytesToJson(entry.value)},
            {"create_revision", entry.created},
            {"mod_revision", entry.revision},
            {"version", entry.version},
@@ -53,7 +54,7 @@ class ExportLines {
   [[nodiscard]] std::uint64_t keys() const { return keys_; }
 
  private:
-  void Print(const text::Json& line) const { *verb_.streams.out << text::Dump(line) << '\n'; }
+  void Print(const text::Json& line) const { *command_.streams.out << text::Dump(line) << '\n'; }
   void PrintLease(api::LeaseId id, std::uint32_t seconds) {
     if (leases_.insert(id).second) {
       Print({{"lease", text::ClientText(id)}, {"ttl", seconds}});
@@ -61,14 +62,14 @@ class ExportLines {
   }
   /// Prints the lease `id`, or all leases if `id` is 0.
   Status PrintLeases(api::LeaseId id) {
-    const client::OperationResult result = verb_.client->AskLease({.id = id});
+    const client::OperationResult result = command_.client->AskLease({.id = id});
     for (const api::LeaseState& lease : api::DecodeLeases(result.ok() ? result.value : "")) {
       PrintLease(lease.id, lease.seconds);
     }
     return result.code == Code::kNoLease ? Status::Ok() : Status(result.code, result.message);
   }
 
-  const Invocation& verb_;
+  const Invocation& command_;
   bool all_leases_;
   bool begun_ = false;
   std::unordered_set<api::LeaseId> leases_;
@@ -77,35 +78,36 @@ class ExportLines {
 
 }  // namespace
 
-int RunExport(const Invocation& verb, const Words& words) {
-  const std::optional<Revision>& at = words.at;
-  const bool is_whole = words.key.empty();
+int RunExport(const Invocation& command, const CommandArgs& args) {
+  const std::optional<Revision>& at = args.at;
+  const bool all_keys = args.key.empty();
   ops::Scan scan(
-      {.from = words.key, .to = is_whole ? "" : words.span_end(), .revision = at.value_or(0)},
-      verb.client->PatientTerms());
-  ExportLines lines(verb, is_whole);
-  system::Progress progress(verb.streams.to_terminal ? nullptr : system::Progress::Terminal());
+      {.from = args.key, .to = all_keys ? "" : args.span_end(), .revision = at.value_or(0)},
+      command.client->PatientTerms());
+  ExportWriter writer(command, all_keys);
+  system::ProgressLine progress(command.streams.to_terminal ? nullptr
+                                                            : system::ProgressLine::Terminal());
   Status status;
-  const client::OperationResult result = verb.client->Drive(scan, [&] {
-    status = lines.Begin(at.value_or(scan.summary().revision));
+  const client::OperationResult result = command.client->Drive(scan, [&] {
+    status = writer.Begin(at.value_or(scan.summary().revision));
     for (const api::Entry& entry : scan.entries()) {
-      status = status.ok() ? lines.Add(entry) : status;
+      status = status.ok() ? writer.Add(entry) : status;
     }
-    progress.Show(0, 0, [&lines] { return text::Plural(lines.keys(), "key"); });
-    return status.ok() && verb.streams.out->good();
+    progress.Show(0, 0, [&writer] { return text::Plural(writer.keys(), "key"); });
+    return status.ok() && command.streams.out->good();
   });
   progress.Erase();
   status = status.ok() ? Status(result.code, result.message) : status;
-  status = status.ok() ? lines.Begin(at.value_or(scan.summary().revision)) : status;
+  status = status.ok() ? writer.Begin(at.value_or(scan.summary().revision)) : status;
   if (status.code() == Code::kCompacted && !at) {
     status = {status.code(), "the export is incomplete, because " + status.message() +
                                  "; export again, or use `cairn backup`, which delays pruning"};
   }
   if (!status.ok()) {
-    return Reject(verb, "export", status);
+    return Reject(command, "export", status);
   }
-  lines.End();
-  return Written(verb.streams, Code::kOk);
+  writer.End();
+  return FinishOutput(command.streams, Code::kOk);
 }
 
 }  // namespace cairn::cli

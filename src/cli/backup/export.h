@@ -1,13 +1,13 @@
 #pragma once
 // `cairn export`: prints one revision's keys and leases as JSON lines (docs/reference/backups.md).
 
+#include "cli/command.h"
 #include "cli/invocation.h"
-#include "cli/verb.h"
 
 namespace cairn::cli {
 
 /// Prints the key or range in `args`, or all keys if there is none, and returns the exit code. The
 /// final "end" line is printed only if the export is complete.
-int RunExport(const Invocation& verb, const Words& words);
+int RunExport(const Invocation& command, const CommandArgs& args);
 
 }  // namespace cairn::cli

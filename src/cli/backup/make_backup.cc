@@ -12,33 +12,33 @@
 #include "base/system/progress.h"
 #include "base/text/text.h"
 #include "cli/backup/backup_nodes.h"
-#include "cli/backup/backup_place.h"
+#include "cli/backup/backup_target.h"
 #include "cli/backup/base_fetch.h"
-#include "cli/backup/block_fetch.h"
+#include "cli/backup/block_fetcher.h"
 #include "cli/backup/shared_output.h"
 #include "cli/offline/backup_files.h"
 #include "client/proof_client.h"
-#include "formats/backup/contents.h"
 #include "formats/backup/file_writer.h"
+#include "formats/backup/frame_contents.h"
 #include "formats/backup/frame_reader.h"
-#include "storage/files/draft_file.h"
+#include "storage/files/atomic_file_writer.h"
 
 namespace cairn::cli {
 namespace {
 
 /// A backup with a base needs two heads, and more only if a node prunes during the backup.
-constexpr Slot kMostBackupHeads = 5;
+constexpr Slot kMaxBackupHeads = 5;
 
-struct MadeBackup {
-  backup::Start start = {};
-  client::HeadMemory::Met head = {};
+struct BackupJob {
+  backup::StartFrame start = {};
+  client::HeadStore::CheckedProof head = {};
   BackupNodes nodes = {};
   bool first_use = false;
   NodeId node = 0;  ///< The node that sent the last block.
   std::uint64_t bytes = 0;
 };
 
-Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* progress) {
+Result<backup::FileEnd> ReadBackupEnd(const std::string& path, system::ProgressLine* progress) {
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({path});
   CAIRN_RETURN_IF_ERROR(files.status());
   return backup::ReadFileEnd(files->sources.back(), [&](std::uint64_t bytes) {
@@ -47,7 +47,7 @@ Result<backup::FileEnd> EndOfBackup(const std::string& path, system::Progress* p
   });
 }
 
-Status NotContinued(const std::string& path) {
+Status NotContinuedError(const std::string& path) {
   return Status::Integrity("the cluster's chain does not continue " + path +
                            ": the file is from before a restore or a recovery. Keep it, and make "
                            "a full backup, without --after");
@@ -55,155 +55,160 @@ Status NotContinued(const std::string& path) {
 
 /// Returns kIntegrity if `head` does not continue the previous backup. If the head does not prove
 /// that backup's root, CopyBlocks detects a mismatch by the parent hashes.
-Status CheckContinues(client::Client* client, const std::string& path, const backup::FileEnd& old,
-                      const chain::Proven& head) {
-  if (client->formed() != old.start.formed) {
+Status CheckContinues(client::Client* client, const std::string& path,
+                      const backup::FileEnd& previous, const chain::VerifiedProof& head) {
+  if (client->formed() != previous.start.form_block_hash) {
     return Status::Integrity(path + " is a backup of another cluster, " +
-                             text::Quote(old.start.name) + " with the identity " +
-                             old.start.formed.Hex() +
+                             text::Quote(previous.start.name) + " with the identity " +
+                             previous.start.form_block_hash.Hex() +
                              "; name a backup of this one, or make a full one");
   }
-  const bool has_root = old.head.size != 0 && head.older.size == old.head.size;
-  return head.block.slot < old.start.last || (has_root && head.older.root != old.head.root)
-             ? NotContinued(path)
+  const bool has_root = previous.head.size != 0 && head.older.size == previous.head.size;
+  return head.block.slot < previous.start.last ||
+                 (has_root && head.older.root != previous.head.root)
+             ? NotContinuedError(path)
              : Status::Ok();
 }
 
 /// Fetches the first head, checks it against the user's stored head, and stores it with its
 /// recoveries.
-Result<client::HeadMemory::Met> MeetCluster(const Invocation& verb, client::ProofClient* proofs,
-                                            system::Progress* progress) {
-  Result<client::HeadMemory::Met> head = proofs->Head(0);
+Result<client::HeadStore::CheckedProof> FetchFirstHead(const Invocation& command,
+                                                       client::ProofClient* proofs,
+                                                       system::ProgressLine* progress) {
+  Result<client::HeadStore::CheckedProof> head = proofs->GetHead(0);
   if (head.status().code() == Code::kCompacted) {
     // The signatures still authenticate the backup, and a cron job must keep working.
     progress->Erase();
-    *verb.streams.err << "note: " << head.status().message() << "\n";
-    head = proofs->HeadSince(0, 0);
+    *command.streams.err << "note: " << head.status().message() << "\n";
+    head = proofs->GetHeadSince(0, 0);
   }
-  if (head.ok() && !head->news.empty()) {
+  if (head.ok() && !head->notices.empty()) {
     progress->Erase();
-    *verb.streams.err << head->news << "\n";
+    *command.streams.err << head->notices << "\n";
   }
   return head;
 }
 
 /// Makes `head` the end of the backup, and surveys the nodes.
-Status EndBackupAt(client::Client* client, Result<client::HeadMemory::Met> head, MadeBackup* made) {
+Status SetBackupHead(client::Client* client, Result<client::HeadStore::CheckedProof> head,
+                     BackupJob* job) {
   CAIRN_RETURN_IF_ERROR(head.status());
-  const chain::Head& signed_head = head->proven.head.head;
+  const chain::Head& signed_head = head->verified.head.head;
   if (!client->formed() || head->proof.slot + 1 != signed_head.size) {
     return Status::Integrity("a node has sent a head without its newest block; try again");
   }
   Result<BackupNodes> nodes =
-      FindBackupNodes(client, head->proof, signed_head, made->start.first, made->nodes.id);
+      FindBackupNodes(client, head->proof, signed_head, job->start.first, job->nodes.id);
   CAIRN_RETURN_IF_ERROR(nodes.status());
-  made->start.formed = *client->formed();
-  made->start.last = head->proof.slot;
-  made->nodes = std::move(nodes).value();
-  made->head = std::move(head).value();
+  job->start.form_block_hash = *client->formed();
+  job->start.last = head->proof.slot;
+  job->nodes = std::move(nodes).value();
+  job->head = std::move(head).value();
   return Status::Ok();
 }
 
-Result<MadeBackup> PlanBackup(const Invocation& verb, const BackupOrder& order,
-                              system::Progress* progress) {
-  client::Client* const client = verb.client;
-  const Result<backup::FileEnd> old =
-      order.after.empty() ? backup::FileEnd{} : EndOfBackup(order.after, progress);
-  CAIRN_RETURN_IF_ERROR(old.status());
-  chain::Trusted trusted = order.trusted;
+Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& options,
+                             system::ProgressLine* progress) {
+  client::Client* const client = command.client;
+  const Result<backup::FileEnd> previous =
+      options.after.empty() ? backup::FileEnd{} : ReadBackupEnd(options.after, progress);
+  CAIRN_RETURN_IF_ERROR(previous.status());
+  chain::TrustAnchors trusted = options.trusted;
   trusted.advice =
       " to `cairn backup` and `cairn verify`, in cron jobs too, and make the next "
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
-  Result<client::HeadMemory::Met> head = MeetCluster(verb, &proofs, progress);
-  MadeBackup made;
-  made.start.name = client->cluster().name;
-  made.start.first = order.after.empty() ? 0 : old->start.last + 1;
-  made.start.parent = old->hash;
-  made.nodes.id = system::RandomBits();
-  made.first_use = head.ok() && head->first_use;
+  Result<client::HeadStore::CheckedProof> head = FetchFirstHead(command, &proofs, progress);
+  BackupJob job;
+  job.start.name = client->cluster().name;
+  job.start.first = options.after.empty() ? 0 : previous->start.last + 1;
+  job.start.parent = previous->hash;
+  job.nodes.id = system::RandomBits();
+  job.first_use = head.ok() && head->first_use;
   CAIRN_RETURN_IF_ERROR(head.status());
-  if (!order.after.empty()) {
-    if (auto since = proofs.HeadSince(0, old->head.size);
+  if (!options.after.empty()) {
+    if (auto since = proofs.GetHeadSince(0, previous->head.size);
         since.status().code() != Code::kCompacted) {
       head = std::move(since);
     }
     CAIRN_RETURN_IF_ERROR(head.status());
-    CAIRN_RETURN_IF_ERROR(CheckContinues(client, order.after, old.value(), head->proven));
+    CAIRN_RETURN_IF_ERROR(CheckContinues(client, options.after, previous.value(), head->verified));
   }
-  CAIRN_RETURN_IF_ERROR(EndBackupAt(client, std::move(head), &made));
+  CAIRN_RETURN_IF_ERROR(SetBackupHead(client, std::move(head), &job));
   // Only a head fetched after a base was first seen is sure to cover that base's kPrune request.
-  for (Slot seen = 0, heads = 1; made.nodes.base.slot > seen; ++heads) {
-    seen = made.nodes.highest_base;
-    if (heads >= kMostBackupHeads) {
+  for (Slot seen = 0, heads = 1; job.nodes.base.slot > seen; ++heads) {
+    seen = job.nodes.highest_base;
+    if (heads >= kMaxBackupHeads) {
       return Status::Unavailable("the nodes kept pruning blocks during the backup; try again");
     }
-    CAIRN_RETURN_IF_ERROR(EndBackupAt(client, proofs.HeadSince(seen + 1, 0), &made));
+    CAIRN_RETURN_IF_ERROR(SetBackupHead(client, proofs.GetHeadSince(seen + 1, 0), &job));
   }
-  return made;
+  return job;
 }
 
 /// Writes the blocks and the stored heads.
 Status CopyBlocks(client::Client* client, const std::string& after, backup::FileWriter* writer,
-                  system::Progress* progress, MadeBackup* made) {
-  const backup::Start& start = made->start;
-  const backup::BaseName& base = made->nodes.base;
+                  system::ProgressLine* progress, BackupJob* job) {
+  const backup::StartFrame& start = job->start;
+  const backup::BaseDescriptor& base = job->nodes.base;
   const Slot first = base.slot == 0 ? start.first : base.slot + 1;
-  BlockFetch fetch(client, system::MonotonicNow, made->nodes.order, start, base.slot,
-                   made->nodes.id);
-  auto kept = made->nodes.heads.begin();
+  BlockFetcher fetcher(client, system::MonotonicNow, job->nodes.order, start, base.slot,
+                       job->nodes.id);
+  auto stored_head = job->nodes.heads.begin();
   Hash newest = start.parent;
   bool has_digest = base.slot == 0;
   Status status;
   for (Slot slot = first;; ++slot) {
-    for (; status.ok() && kept != made->nodes.heads.end() && kept->first <= slot; ++kept) {
-      status = writer->AddHead(kept->second);
+    for (; status.ok() && stored_head != job->nodes.heads.end() && stored_head->first <= slot;
+         ++stored_head) {
+      status = writer->AddHead(stored_head->second);
     }
     if (!status.ok() || slot > start.last) {
       break;
     }
-    const Result<const Block*> block = fetch.Next();
+    const Result<const Block*> block = fetcher.Next();
     if (!block.ok()) {
-      const bool at_seam = slot == start.first && slot > 0 && made->head.proven.older.size != slot;
-      return at_seam && block.status().code() == Code::kIntegrity ? NotContinued(after)
-                                                                  : block.status();
+      const bool at_boundary =
+          slot == start.first && slot > 0 && job->head.verified.older.size != slot;
+      return at_boundary && block.status().code() == Code::kIntegrity ? NotContinuedError(after)
+                                                                      : block.status();
     }
     newest = block.value()->hash;
-    has_digest = has_digest || backup::VouchesFor(*block.value(), base.slot, base.digest);
+    has_digest = has_digest || backup::HasPruneFor(*block.value(), base.slot, base.digest);
     status = writer->AddBlock(block.value()->encoded);
     progress->Show(slot - first, start.last + 1 - first, [&] {
       return "slot " + text::CountText(slot) + " of " + text::CountText(start.last) + ", " +
-             text::SizeText(writer->bytes()) + ", from node " + std::to_string(fetch.node());
+             text::SizeText(writer->bytes()) + ", from node " + std::to_string(fetcher.node());
     });
   }
-  made->node = fetch.node();
-  if (!status.ok() || (newest == made->head.proven.hash && has_digest)) {
+  job->node = fetcher.node();
+  if (!status.ok() || (newest == job->head.verified.hash && has_digest)) {
     return status;
   }
   return first > start.last && !after.empty()
-             ? NotContinued(after)
+             ? NotContinuedError(after)
              : Status::Integrity("the " +
                                  std::string(has_digest ? "blocks" : "checkpoint and blocks") +
-                                 " of node " + std::to_string(made->node) +
+                                 " of node " + std::to_string(job->node) +
                                  " are not those that the members have signed; run `cairn verify "
                                  "--cluster --full`, and name another node with --node");
 }
 
 Status WriteBackup(client::Client* client, const std::string& after, const backup::Sink& sink,
-                   system::Progress* progress, MadeBackup* made) {
-  backup::FileWriter writer(sink, made->start);
-  const auto show = [&](std::uint64_t done, std::uint64_t all, NodeId node) {
-    progress->Show(done, all, [&] {
+                   system::ProgressLine* progress, BackupJob* job) {
+  backup::FileWriter writer(sink, job->start);
+  const auto show = [&](std::uint64_t done, std::uint64_t total, NodeId node) {
+    progress->Show(done, total, [&] {
       return "the checkpoint, " + text::SizeText(writer.bytes()) + ", from node " +
              std::to_string(node);
     });
   };
-  Status status = made->nodes.base.slot == 0
+  Status status = job->nodes.base.slot == 0
                       ? Status::Ok()
-                      : CopyBase(client, system::MonotonicNow, made->nodes, &writer, show);
-  status = status.ok() ? CopyBlocks(client, after, &writer, progress, made) : status;
-  status = status.ok() ? writer.Finish(chain::FormatProof(made->head.proof)) : status;
-  made->bytes = writer.bytes();
+                      : CopyBase(client, system::MonotonicNow, job->nodes, &writer, show);
+  status = status.ok() ? CopyBlocks(client, after, &writer, progress, job) : status;
+  status = status.ok() ? writer.Finish(chain::FormatProof(job->head.proof)) : status;
+  job->bytes = writer.bytes();
   return status;
 }
 
@@ -223,39 +228,39 @@ Status SyncOutput(const Streams& streams) {
              : storage::SystemError("sync", "standard output", errno);
 }
 
-Result<MadeBackup> BackUp(const Invocation& verb, const BackupOrder& order) {
-  std::unique_ptr<storage::DraftFile> draft;
-  const Result<BackupPlace> place =
-      order.file == "-" ? BackupPlace{} : FindBackupPlace(order.file, order.after);
-  if (order.file != "-") {
-    auto begun = place.ok() ? storage::DraftFile::Begin(place->path) : place.status();
+Result<BackupJob> TakeBackup(const Invocation& command, const BackupOptions& options) {
+  std::unique_ptr<storage::AtomicFileWriter> draft;
+  const Result<BackupTarget> target =
+      options.file == "-" ? BackupTarget{} : ResolveBackupTarget(options.file, options.after);
+  if (options.file != "-") {
+    auto begun = target.ok() ? storage::AtomicFileWriter::Create(target->path) : target.status();
     CAIRN_RETURN_IF_ERROR(begun.status());
     draft = std::move(begun).value();
-    draft->RemoveAtSignals();
-  } else if (verb.streams.to_terminal) {
+    draft->RemoveOnSignal();
+  } else if (command.streams.to_terminal) {
     return Status::Usage(
         "standard output is a terminal, and a backup is binary data; name a file, or redirect the "
         "output");
   }
-  system::Progress progress(system::Progress::Terminal());
-  Result<MadeBackup> planned = PlanBackup(verb, order, &progress);
+  system::ProgressLine progress(system::ProgressLine::Terminal());
+  Result<BackupJob> planned = PlanBackup(command, options, &progress);
   CAIRN_RETURN_IF_ERROR(planned.status());
-  MadeBackup made = std::move(planned).value();
+  BackupJob job = std::move(planned).value();
   const auto sink = [&](std::string_view bytes) {
-    return draft ? draft->Append(bytes) : WriteToOutput(verb.streams, bytes);
+    return draft ? draft->Append(bytes) : WriteToOutput(command.streams, bytes);
   };
-  Status status = CheckReplaceable(place.value(), made.start);
-  status = status.ok() ? WriteBackup(verb.client, order.after, sink, &progress, &made) : status;
-  status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(verb.streams);
+  Status status = CheckReplaceable(target.value(), job.start);
+  status = status.ok() ? WriteBackup(command.client, options.after, sink, &progress, &job) : status;
+  status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(command.streams);
   if (!status.ok() && status.code() != Code::kUnavailable) {
-    GiveUpBackup(verb.client, made.nodes);
+    AbortBackup(command.client, job.nodes);
   }
-  return status.ok() ? Result<MadeBackup>(std::move(made)) : status;
+  return status.ok() ? Result<BackupJob>(std::move(job)) : status;
 }
 
 }  // namespace
 
-std::string SlotsOfBackup(Slot base, Slot first, Slot last) {
+std::string DescribeBackupSlots(Slot base, Slot first, Slot last) {
   if (first > last) {
     return "no new block after slot " + text::CountText(last);
   }
@@ -263,50 +268,51 @@ std::string SlotsOfBackup(Slot base, Slot first, Slot last) {
          text::CountText(base == 0 ? first : base + 1) + " to " + text::CountText(last);
 }
 
-int MakeBackup(const Invocation& verb, const BackupOrder& order) {
-  const bool is_silent = order.file == "-" && ErrorsShareOutput(verb.streams);
+int MakeBackup(const Invocation& command, const BackupOptions& options) {
+  const bool is_silent = options.file == "-" && StderrSharesStdout(command.streams);
   if (is_silent) {
-    verb.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
+    command.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
   }
-  const Result<MadeBackup> made = BackUp(verb, order);
-  Streams words = verb.streams;
-  words.out = order.file == "-" ? words.err : words.out;
-  if (!made.ok()) {
-    words.err->clear();
-    return Refuse(words, verb.json, "backup", made.status());
+  const Result<BackupJob> job = TakeBackup(command, options);
+  Streams report_streams = command.streams;
+  report_streams.out = options.file == "-" ? report_streams.err : report_streams.out;
+  if (!job.ok()) {
+    report_streams.err->clear();
+    return ReportError(report_streams, command.json, "backup", job.status());
   }
-  const backup::Start& start = made->start;
-  const chain::Proven& head = made->head.proven;
-  const bool noted = AnnounceBackup(verb.client, made->nodes, start.last);
-  if (verb.json) {
-    *words.out << text::Dump({{"op", "backup"},
-                              {"ok", true},
-                              {"file", order.file},
-                              {"first", start.first},
-                              {"base", made->nodes.base.slot},
-                              {"last", start.last},
-                              {"hash", head.hash.Hex()},
-                              {"time", head.block.time},
-                              {"bytes", made->bytes},
-                              {"node", made->node},
-                              {"cluster_key", head.head.head.origin}})
-               << "\n";
+  const backup::StartFrame& start = job->start;
+  const chain::VerifiedProof& head = job->head.verified;
+  const bool recorded = CompleteBackup(command.client, job->nodes, start.last);
+  if (command.json) {
+    *report_streams.out << text::Dump({{"op", "backup"},
+                                       {"ok", true},
+                                       {"file", options.file},
+                                       {"first", start.first},
+                                       {"base", job->nodes.base.slot},
+                                       {"last", start.last},
+                                       {"hash", head.hash.Hex()},
+                                       {"time", head.block.time},
+                                       {"bytes", job->bytes},
+                                       {"node", job->node},
+                                       {"cluster_key", head.head.head.origin}})
+                        << "\n";
   } else {
-    *words.out << (order.file == "-" ? "standard output" : order.file) << ": "
-               << SlotsOfBackup(made->nodes.base.slot, start.first, start.last) << " of cluster "
-               << start.name << ", " << text::SizeText(made->bytes) << ", from node " << made->node
-               << "\n";
+    *report_streams.out << (options.file == "-" ? "standard output" : options.file) << ": "
+                        << DescribeBackupSlots(job->nodes.base.slot, start.first, start.last)
+                        << " of cluster " << start.name << ", " << text::SizeText(job->bytes)
+                        << ", from node " << job->node << "\n";
   }
-  if (!noted) {
-    *words.err << "the backup is complete, but no node recorded it, so `cairn status` still shows "
-                  "an older one\n";
+  if (!recorded) {
+    *report_streams.err
+        << "the backup is complete, but no node recorded it, so `cairn status` still shows "
+           "an older one\n";
   }
-  if (made->first_use && !verb.json && !verb.client->heads_at().empty()) {
-    *words.err
+  if (job->first_use && !command.json && !command.client->heads_at().empty()) {
+    *report_streams.err
         << "store the cluster key separately from the backup; it proves that the file is genuine: "
         << head.head.head.origin << "\n";
   }
-  return Written(is_silent ? verb.streams : words, Code::kOk);
+  return FinishOutput(is_silent ? command.streams : report_streams, Code::kOk);
 }
 
 }  // namespace cairn::cli

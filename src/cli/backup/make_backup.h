@@ -10,15 +10,15 @@
 
 namespace cairn::cli {
 
-struct BackupOrder {
+struct BackupOptions {
   std::string file = {};   ///< "-" means standard output.
   std::string after = {};  ///< The backup or archive to continue; empty means a full backup.
-  chain::Trusted trusted = {};
+  chain::TrustAnchors trusted = {};
 };
 
 /// Returns text such as "slots 0 to 17". `base` is 0 if the backup has no base.
-[[nodiscard]] std::string SlotsOfBackup(Slot base, Slot first, Slot last);
+[[nodiscard]] std::string DescribeBackupSlots(Slot base, Slot first, Slot last);
 /// Writes the backup, prints a summary and returns the exit code.
-int MakeBackup(const Invocation& verb, const BackupOrder& order);
+int MakeBackup(const Invocation& command, const BackupOptions& options);
 
 }  // namespace cairn::cli

@@ -11,7 +11,7 @@
 namespace cairn::cli {
 
 /// Returns true if standard error goes to the same file or pipe as standard output.
-[[nodiscard]] inline bool ErrorsShareOutput(const Streams& streams) {
+[[nodiscard]] inline bool StderrSharesStdout(const Streams& streams) {
   struct stat out{};
   struct stat err{};
   return streams.out == &std::cout && !streams.to_terminal && ::fstat(STDOUT_FILENO, &out) == 0 &&

@@ -7,43 +7,43 @@
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "cli/dev/background.h"
-#include "cli/locks/end_signal.h"
+#include "cli/locks/interrupt.h"
 
 namespace cairn::cli {
 namespace {
 
 /// Longer than any run.
-constexpr Micros kNoLimit = 7 * 24 * 3600 * kSecond;
-constexpr Micros kRestartPause = kSecond / 2;
+constexpr Micros kUnlimitedRunTime = 7 * 24 * 3600 * kSecond;
+constexpr Micros kServiceRestartDelay = kSecond / 2;
 
 }  // namespace
 
-std::string ServiceOutput(std::size_t index) {
+std::string ServiceOutputFile(std::size_t index) {
   return "/service" + std::to_string(index + 1) + ".log";
 }
 
-Status Application::Spawn(const std::vector<std::string>& words, const std::string& output,
+Status Application::Spawn(const std::vector<std::string>& argv, const std::string& output,
                           Micros deadline, Micros grace,
                           std::optional<SupervisedCommand>* process) const {
-  const storage::FileDescriptor file = OpenDevLog(folder_ + output);
+  const storage::FileDescriptor file = OpenLogForAppend(folder_ + output);
   if (!file.valid()) {
     return storage::SystemError("create", folder_ + output, errno);
   }
-  const auto started = SupervisedCommand::Start(words, deadline, grace, file.get());
+  const auto started = SupervisedCommand::Start(argv, deadline, grace, file.get());
   *process = started.ok() ? std::optional(started.value()) : std::nullopt;
   return started.status();
 }
 
-Status Application::Start(const std::vector<std::string>& words, const char* output,
+Status Application::Start(const std::vector<std::string>& argv, const char* output,
                           Micros deadline) {
   deadline_ = deadline;
-  return Spawn(words, output, deadline, kSecond, &foreground_);
+  return Spawn(argv, output, deadline, kSecond, &foreground_);
 }
 
 void Application::SuspendDeadline() {
   suspended_at_ = system::MonotonicNow();
   if (foreground_) {
-    foreground_->SetDeadline(suspended_at_ + kNoLimit);
+    foreground_->SetDeadline(suspended_at_ + kUnlimitedRunTime);
   }
 }
 
@@ -96,13 +96,13 @@ bool Application::has_running_service() const {
                              [](const Service& each) { return each.process.has_value(); });
 }
 
-std::optional<int> Application::Collect(std::optional<SupervisedCommand>* process) {
+std::optional<int> Application::Reap(std::optional<SupervisedCommand>* process) {
   std::optional<int> code;
   if (*process) {
     code = (*process)->TakeExitCode();
-    is_interrupted_ = is_interrupted_ || (*process)->interruption() != 0;
+    is_interrupted_ = is_interrupted_ || (*process)->interrupt_signal() != 0;
     if (code) {
-      code = (*process)->overdue() ? kNoExitCode : *code;
+      code = (*process)->overdue() ? kTimedOutExitCode : *code;
       process->reset();
     }
   }
@@ -110,18 +110,18 @@ std::optional<int> Application::Collect(std::optional<SupervisedCommand>* proces
 }
 
 Status Application::Poll() {
-  is_interrupted_ = TakeEnd() != 0 || is_interrupted_;
-  exit_code_ = Collect(&foreground_).value_or(exit_code_);
+  is_interrupted_ = TakeInterrupt() != 0 || is_interrupted_;
+  exit_code_ = Reap(&foreground_).value_or(exit_code_);
   const Micros now = system::MonotonicNow();
   for (std::size_t i = 0; i < services_.size(); ++i) {
     Service& service = services_[i];
-    if (const std::optional<int> code = Collect(&service.process); code && !are_services_stopped_) {
+    if (const std::optional<int> code = Reap(&service.process); code && !are_services_stopped_) {
       service_exit_ = code;
-      service.starts_at = now + kRestartPause;
+      service.starts_at = now + kServiceRestartDelay;
     }
     if (!service.process && !are_services_stopped_ && now >= service.starts_at) {
-      CAIRN_RETURN_IF_ERROR(Spawn({"sh", "-c", service.command}, ServiceOutput(i), now + kNoLimit,
-                                  service.grace, &service.process));
+      CAIRN_RETURN_IF_ERROR(Spawn({"sh", "-c", service.command}, ServiceOutputFile(i),
+                                  now + kUnlimitedRunTime, service.grace, &service.process));
     }
   }
   return is_interrupted_ ? Status::Other("interrupted") : Status::Ok();

@@ -14,12 +14,12 @@
 namespace cairn::cli {
 
 /// The exit code that is reported for a process that timed out.
-inline constexpr int kNoExitCode = -1;
+inline constexpr int kTimedOutExitCode = -1;
 // The files in a run's folder that receive each process's standard output and error.
-inline constexpr char kSetupOutput[] = "/setup.log";
-inline constexpr char kCommandOutput[] = "/output.log";
-inline constexpr char kCheckOutput[] = "/check.log";
-[[nodiscard]] std::string ServiceOutput(std::size_t index);
+inline constexpr char kSetupOutputFile[] = "/setup.log";
+inline constexpr char kCommandOutputFile[] = "/output.log";
+inline constexpr char kCheckOutputFile[] = "/check.log";
+[[nodiscard]] std::string ServiceOutputFile(std::size_t index);
 
 /// Requires: CatchInterrupts has been called.
 class Application {
@@ -27,7 +27,7 @@ class Application {
   explicit Application(std::string folder) : folder_(std::move(folder)) {}
 
   /// Starts the foreground process, which is terminated at `deadline`. Requires: none is running.
-  Status Start(const std::vector<std::string>& words, const char* output, Micros deadline);
+  Status Start(const std::vector<std::string>& argv, const char* output, Micros deadline);
   /// Stops the foreground process's timeout from running until ResumeDeadline.
   void SuspendDeadline();
   void ResumeDeadline();
@@ -60,10 +60,10 @@ class Application {
     std::optional<SupervisedCommand> process = std::nullopt;
   };
 
-  Status Spawn(const std::vector<std::string>& words, const std::string& output, Micros deadline,
+  Status Spawn(const std::vector<std::string>& argv, const std::string& output, Micros deadline,
                Micros grace, std::optional<SupervisedCommand>* process) const;
   /// If the process has exited, resets `process` and returns the exit code.
-  std::optional<int> Collect(std::optional<SupervisedCommand>* process);
+  std::optional<int> Reap(std::optional<SupervisedCommand>* process);
 
   const std::string folder_;
   std::optional<SupervisedCommand> foreground_;

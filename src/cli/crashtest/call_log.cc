@@ -20,17 +20,17 @@ const CallRecord* CallLog::Add(CallRecord record) {
   last_id_ = record.id();
   attached_leases_.insert(record.attached_lease());
   // A restarted node does not recognize the retransmission of a write.
-  if (!is_open || (record.request() != 0 && !requests_.insert(record.request()).second)) {
+  if (!is_recording || (record.request() != 0 && !seen_requests_.insert(record.request()).second)) {
     return nullptr;
   }
   if (record.kind() == crashtest::LEASE_END) {
     run_->set_ended_leases(run_->ended_leases() + 1);
     record.set_outcome(fmt::format("lease {:x} ends, and its keys are deleted", record.lease()));
   } else if (record.kind() == crashtest::KEEP_ALIVE) {
-    spared_leases.erase(record.lease());
+    exempt_leases.erase(record.lease());
   } else {
     record.set_leases(record.leases() -
-                      std::min<std::uint64_t>(record.leases(), spared_leases.size()));
+                      std::min<std::uint64_t>(record.leases(), exempt_leases.size()));
   }
   if (MayBePoint(record)) {
     record.set_number(++counts_.at(static_cast<std::size_t>(record.kind())));
@@ -42,7 +42,7 @@ const CallRecord* CallLog::Add(CallRecord record) {
 
 bool CallLog::MayBePoint(const CallRecord& call) {
   if (call.kind() != crashtest::KEEP_ALIVE) {
-    return !NameOf(call.kind()).empty() && !call.is_outside_prefix();
+    return !CallKindName(call.kind()).empty() && !call.is_outside_prefix();
   }
   return (!has_prefix_ || attached_leases_.contains(call.lease())) &&
          renewed_leases_.insert(call.lease()).second;
@@ -59,7 +59,7 @@ void CallLog::SetMark(std::uint32_t mark) {
   renewed_leases_.clear();
 }
 
-void CallLog::NoteRestart() {
+void CallLog::OnNodeRestart() {
   last_id_ = 0;
   indexes_.clear();
 }

@@ -25,15 +25,15 @@ class CallLog {
   /// Tags later calls with the number of this --begin; 0 means outside the marks.
   void SetMark(std::uint32_t mark);
   /// Forgets the record ids, because a restarted node numbers its records from the start.
-  void NoteRestart();
+  void OnNodeRestart();
 
   /// Returns the id of the newest record from the node's current process.
   [[nodiscard]] std::uint64_t last_id() const { return last_id_; }
   [[nodiscard]] std::uint32_t mark() const { return mark_; }
 
-  bool is_open = false;  ///< While false, as during the set-up, new calls are dropped.
+  bool is_recording = false;  ///< While false, as during the set-up, new calls are dropped.
   /// Long leases from the set-up. Faults leave them alone unless the application renews them.
-  std::set<api::LeaseId> spared_leases;
+  std::set<api::LeaseId> exempt_leases;
 
  private:
   [[nodiscard]] bool MayBePoint(const CallRecord& call);
@@ -44,7 +44,7 @@ class CallLog {
   std::uint64_t last_id_ = 0;
   std::array<std::uint32_t, crashtest::CallKind_ARRAYSIZE> counts_{};
   std::map<std::uint64_t, int> indexes_;  // From a record's id to its index in the run.
-  std::unordered_set<std::uint64_t> requests_;
+  std::unordered_set<std::uint64_t> seen_requests_;
   std::set<api::LeaseId> attached_leases_;  // Leases that have had a key under the prefix.
   std::set<api::LeaseId> renewed_leases_;   // Leases renewed since the last mark.
 };

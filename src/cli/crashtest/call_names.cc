@@ -42,11 +42,11 @@ std::string CommonPattern(std::string_view a, std::string_view b) {
 /// Returns an even sample of the names that `others` lacks.
 std::vector<std::string> NamesOnlyIn(const std::set<std::string>& names,
                                      const std::set<std::string>& others) {
-  std::vector<std::string> all;
-  std::ranges::set_difference(names, others, std::back_inserter(all));
+  std::vector<std::string> missing;
+  std::ranges::set_difference(names, others, std::back_inserter(missing));
   std::vector<std::string> sample;
-  for (std::size_t i = 0; i < all.size(); i += all.size() / kMaxComparedNames + 1) {
-    sample.push_back(all[i]);
+  for (std::size_t i = 0; i < missing.size(); i += missing.size() / kMaxComparedNames + 1) {
+    sample.push_back(missing[i]);
   }
   return sample;
 }
@@ -69,12 +69,12 @@ std::set<std::string> ClosestPatterns(const std::vector<std::string>& names,
 }  // namespace
 
 std::string MaskLongNumbers(std::string_view name) {
-  constexpr std::size_t kLongNumber = 8;
+  constexpr std::size_t kMinMaskedDigits = 8;
   std::string masked;
   while (!name.empty()) {
     const std::size_t digits = std::min(name.find_first_not_of("0123456789abcdef-"), name.size());
     const std::string_view chunk = name.substr(0, std::max<std::size_t>(digits, 1));
-    masked += digits >= kLongNumber ? "*" : chunk;
+    masked += digits >= kMinMaskedDigits ? "*" : chunk;
     name.remove_prefix(chunk.size());
   }
   return masked;

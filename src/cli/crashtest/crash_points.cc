@@ -15,22 +15,22 @@
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kMaxPointsOfAFault = 100;
+constexpr std::size_t kMaxPointsPerFault = 100;
 constexpr std::uint64_t kMaxCallNumber = 1'000'000;
-constexpr int kPointsOfAName = 2;
+constexpr int kMaxPointsPerName = 2;
 
-const FaultRow* FindFault(std::string_view name) {
-  const auto row = std::ranges::find(FaultRows(), name, &FaultRow::name);
-  return row == FaultRows().end() ? nullptr : &*row;
+const FaultSpec* FindFaultSpec(std::string_view name) {
+  const auto spec = std::ranges::find(AllFaultSpecs(), name, &FaultSpec::name);
+  return spec == AllFaultSpecs().end() ? nullptr : &*spec;
 }
 
-std::string FaultNames() {
+std::string JoinAllFaultNames() {
   std::vector<std::string> names;
-  std::ranges::transform(FaultRows(), std::back_inserter(names), &FaultRow::name);
+  std::ranges::transform(AllFaultSpecs(), std::back_inserter(names), &FaultSpec::name);
   return text::JoinWords(names);
 }
 
-std::set<std::string> MaskedNamesOf(const CrashRun& run) {
+std::set<std::string> MaskedCallNames(const CrashRun& run) {
   std::set<std::string> names;
   for (const CallRecord& call : run.calls()) {
     if (call.number() != 0) {
@@ -42,13 +42,13 @@ std::set<std::string> MaskedNamesOf(const CrashRun& run) {
 
 }  // namespace
 
-const std::vector<FaultRow>& FaultRows() {
+const std::vector<FaultSpec>& AllFaultSpecs() {
   using crashtest::KEEP_ALIVE;
   using crashtest::READ;
   using crashtest::WATCH;
   using crashtest::WRITE;
   // clang-format off
-  static const std::vector<FaultRow> kRows = {
+  static const std::vector<FaultSpec> kSpecs = {
       {Fault::kBefore, "before", {WRITE}, false, "request lost", "write",
        "The node crashed before it committed the write, and restarted."},
       {Fault::kAfter, "after", {WRITE}, false, "applied, reply lost", "write",
@@ -81,32 +81,34 @@ const std::vector<FaultRow>& FaultRows() {
        "From this call on, a node accepted connections and answered nothing."},
   };
   // clang-format on
-  return kRows;
+  return kSpecs;
 }
 
-const FaultRow& RowOf(Fault fault) { return FaultRows().at(static_cast<std::size_t>(fault)); }
+const FaultSpec& GetFaultSpec(Fault fault) {
+  return AllFaultSpecs().at(static_cast<std::size_t>(fault));
+}
 
-std::vector<std::string> NamesOf(const std::set<Fault>& faults) {
+std::vector<std::string> ToFaultNames(const std::set<Fault>& faults) {
   std::vector<std::string> names;
   std::ranges::transform(faults, std::back_inserter(names),
-                         [](Fault fault) { return RowOf(fault).name; });
+                         [](Fault fault) { return GetFaultSpec(fault).name; });
   return names;
 }
 
-std::string NameOf(CallKind kind) {
+std::string CallKindName(CallKind kind) {
   return std::array{"", "write", "read", "watch", "keep-alive", ""}.at(
       static_cast<std::size_t>(kind));
 }
 
-bool AppliesTo(Fault fault, const CallRecord& call) {
+bool FaultAppliesTo(Fault fault, const CallRecord& call) {
   const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
-  return std::ranges::count(RowOf(fault).kinds, call.kind()) > 0 &&
+  return std::ranges::count(GetFaultSpec(fault).kinds, call.kind()) > 0 &&
          (!needs_watch || call.has_watch()) && (fault != Fault::kLease || call.leases() != 0) &&
          (fault != Fault::kStale || call.stale_revision() != 0) &&
          (fault < Fault::kLate || call.port() >= crashtest::ETCD_PORT);
 }
 
-bool CrashPoint::Counts(const CallRecord& call) const {
+bool CrashPoint::Matches(const CallRecord& call) const {
   if (call.number() == 0 || (mark != 0 && call.mark() != mark)) {
     return false;
   }
@@ -118,49 +120,50 @@ bool CrashPoint::Counts(const CallRecord& call) const {
 Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
                                     bool has_three_endpoints) {
   std::set<Fault> faults;
-  std::istringstream words(list + ",");
-  for (std::string word; std::getline(words, word, ',');) {
-    const std::string name = text::Lower(text::Trim(word));
-    if (name != "all" && FindFault(name) == nullptr) {
-      return Status::Usage("there is no fault " + text::Quote(word) +
-                           "; --faults takes all, or a comma-separated list of " + FaultNames());
+  std::istringstream items(list + ",");
+  for (std::string item; std::getline(items, item, ',');) {
+    const std::string name = text::Lower(text::Trim(item));
+    if (name != "all" && FindFaultSpec(name) == nullptr) {
+      return Status::Usage("there is no fault " + text::Quote(item) +
+                           "; --faults takes all, or a comma-separated list of " +
+                           JoinAllFaultNames());
     }
-    for (const FaultRow& row : FaultRows()) {
-      const bool is_in_all = row.fault == Fault::kKill   ? has_check
-                             : row.fault == Fault::kLate ? has_three_endpoints
-                                                         : row.fault < Fault::kLate;
-      if (name == row.name || (name == "all" && is_in_all)) {
-        faults.insert(row.fault);
+    for (const FaultSpec& spec : AllFaultSpecs()) {
+      const bool is_in_all = spec.fault == Fault::kKill   ? has_check
+                             : spec.fault == Fault::kLate ? has_three_endpoints
+                                                          : spec.fault < Fault::kLate;
+      if (name == spec.name || (name == "all" && is_in_all)) {
+        faults.insert(spec.fault);
       }
     }
   }
   return faults;
 }
 
-Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& name,
+Result<CrashPoint> ParseCrashPoint(const std::string& arg, const std::string& name,
                                    std::uint32_t mark) {
-  const std::size_t colon = word.find(':');
+  const std::size_t colon = arg.find(':');
   const auto number = static_cast<std::uint32_t>(
-      terminal::ParseNumber(word.substr(0, colon), kMaxCallNumber).value_or(0));
-  const FaultRow* const row = FindFault(word.substr(colon + 1));
-  if (number == 0 || row == nullptr) {
-    return Status::Usage(text::Quote(word) +
+      terminal::ParseNumber(arg.substr(0, colon), kMaxCallNumber).value_or(0));
+  const FaultSpec* const spec = FindFaultSpec(arg.substr(colon + 1));
+  if (number == 0 || spec == nullptr) {
+    return Status::Usage(text::Quote(arg) +
                          " is not a crash point; name a call's number and a fault, as in 1:before "
                          "or 2:after. The faults are " +
-                         FaultNames());
+                         JoinAllFaultNames());
   }
-  return CrashPoint{row->fault, row->kinds.front(), number, MaskLongNumbers(name), number, mark};
+  return CrashPoint{spec->fault, spec->kinds.front(), number, MaskLongNumbers(name), number, mark};
 }
 
 CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
                           const std::set<Fault>& faults, bool all_calls) {
   const auto baseline = std::make_shared<Baseline>();
-  baseline->names = CallNames(MaskedNamesOf(first), MaskedNamesOf(second));
+  baseline->names = CallNames(MaskedCallNames(first), MaskedCallNames(second));
   baseline->ended_leases = std::max(first.ended_leases(), second.ended_leases());
   CrashPlan plan;
   std::map<Fault, std::vector<std::pair<int, CrashPoint>>> candidates;  // With the call's index.
   std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> occurrences;  // By mark and name.
-  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> points_of_name;
+  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> points_per_name;
   for (int index = 0; index < first.calls_size(); ++index) {
     const CallRecord& call = first.calls(index);
     baseline->has_failed_write |= call.kind() == crashtest::WRITE && call.has_failed();
@@ -170,29 +173,30 @@ CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
     const std::string name = baseline->names.StableName(call.name());
     const std::uint32_t occurrence = ++occurrences[{call.mark(), name}];
     for (const Fault fault : faults) {
-      if (!AppliesTo(fault, call)) {
+      if (!FaultAppliesTo(fault, call)) {
         continue;
       }
       // Only the first keep-alive of each lease has a number, and each of them is a point.
       if (all_calls || call.kind() == crashtest::KEEP_ALIVE ||
-          ++points_of_name[{fault, call.mark(), name}] <= kPointsOfAName) {
+          ++points_per_name[{fault, call.mark(), name}] <= kMaxPointsPerName) {
         candidates[fault].push_back(
             {index, {fault, call.kind(), call.number(), name, occurrence, call.mark(), baseline}});
       } else {
-        ++plan.repeated;
+        ++plan.repeated_points;
       }
     }
   }
   std::map<std::pair<int, Fault>, CrashPoint> chosen;
   for (const Fault fault : faults) {
-    const auto& all = candidates[fault];
-    const std::size_t count = std::min(all.size(), kMaxPointsOfAFault);
+    const auto& fault_points = candidates[fault];
+    const std::size_t count = std::min(fault_points.size(), kMaxPointsPerFault);
     for (std::size_t i = 0; i < count; ++i) {
-      const auto& [index, point] = all[i * (all.size() - 1) / std::max<std::size_t>(count - 1, 1)];
+      const auto& [index, point] =
+          fault_points[i * (fault_points.size() - 1) / std::max<std::size_t>(count - 1, 1)];
       chosen[{index, fault}] = point;
     }
-    plan.possible += all.size();
-    if (all.empty()) {
+    plan.possible_points += fault_points.size();
+    if (fault_points.empty()) {
       plan.not_applicable.insert(fault);
     }
   }

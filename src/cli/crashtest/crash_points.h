@@ -36,22 +36,22 @@ enum class Fault : std::uint8_t {
   kFreeze,
 };
 
-struct FaultRow {
+struct FaultSpec {
   Fault fault;
   const char* name;
   std::vector<CallKind> kinds;  ///< A point without a call name counts the first kind.
   bool allows_failure;          ///< A correct command may exit with an error.
   const char* effect;           ///< A short phrase for the title of a point.
-  const char* needs;            ///< Describes the calls to which the fault applies.
-  const char* sentence;
+  const char* requirement;      ///< Describes the calls to which the fault applies.
+  const char* explanation;
 };
 
-[[nodiscard]] const std::vector<FaultRow>& FaultRows();
-[[nodiscard]] const FaultRow& RowOf(Fault fault);
-[[nodiscard]] std::vector<std::string> NamesOf(const std::set<Fault>& faults);
+[[nodiscard]] const std::vector<FaultSpec>& AllFaultSpecs();
+[[nodiscard]] const FaultSpec& GetFaultSpec(Fault fault);
+[[nodiscard]] std::vector<std::string> ToFaultNames(const std::set<Fault>& faults);
 /// Returns "write", "read", "watch" or "keep-alive", or "" if the kind is not a call.
-[[nodiscard]] std::string NameOf(CallKind kind);
-[[nodiscard]] bool AppliesTo(Fault fault, const CallRecord& call);
+[[nodiscard]] std::string CallKindName(CallKind kind);
+[[nodiscard]] bool FaultAppliesTo(Fault fault, const CallRecord& call);
 
 /// Observations from the two runs without a fault.
 struct Baseline {
@@ -73,7 +73,7 @@ struct CrashPoint {
   std::shared_ptr<const Baseline> baseline = nullptr;  ///< Null with --point.
 
   /// Returns true if the call counts toward `occurrence`.
-  [[nodiscard]] bool Counts(const CallRecord& call) const;
+  [[nodiscard]] bool Matches(const CallRecord& call) const;
 };
 
 /// Parses a list such as "before,lease". `all` includes `kill` only with a check, `late` only with
@@ -81,13 +81,13 @@ struct CrashPoint {
 [[nodiscard]] Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
                                                   bool has_three_endpoints);
 /// Parses a point such as "2:after". `name` and `mark` are the values of --call and --mark.
-[[nodiscard]] Result<CrashPoint> ParseCrashPoint(const std::string& word, const std::string& name,
+[[nodiscard]] Result<CrashPoint> ParseCrashPoint(const std::string& arg, const std::string& name,
                                                  std::uint32_t mark);
 
 struct CrashPlan {
-  std::vector<CrashPoint> points;  ///< In the order of the calls.
-  std::size_t possible = 0;        ///< The number of points before sampling.
-  std::size_t repeated = 0;        ///< The number of points that `all_calls` would add.
+  std::vector<CrashPoint> points;   ///< In the order of the calls.
+  std::size_t possible_points = 0;  ///< The number of points before sampling.
+  std::size_t repeated_points = 0;  ///< The number of points that `all_calls` would add.
   std::set<Fault> not_applicable;
 };
 

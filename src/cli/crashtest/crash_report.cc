@@ -8,22 +8,22 @@
 #include <fstream>
 #include <numeric>
 
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr std::size_t kOutputLines = 12;
-constexpr std::size_t kOutputLineBytes = 300;
+constexpr std::size_t kMaxOutputLines = 12;
+constexpr std::size_t kMaxOutputLineBytes = 300;
 constexpr std::streamoff kOutputTailBytes = 16 * 1024;
 constexpr std::size_t kRowsBeforePoint = 8;
 constexpr std::size_t kRowsAfterPoint = 24;
-constexpr std::size_t kLaterNotes = 12;
+constexpr std::size_t kMaxLaterNotes = 12;
 constexpr std::size_t kMaxColumnWidth = 60;
-constexpr Micros kSlowReply = kSecond / 2;
+constexpr Micros kSlowReplyThreshold = kSecond / 2;
 
 enum class TableDetail : std::uint8_t {
   kCalls,   ///< Calls under the prefix, and late or failed keep-alives.
@@ -37,20 +37,20 @@ struct CallRow {
   std::size_t repeats = 1;
 };
 
-double SecondsIn(Micros time) { return static_cast<double>(time) / kSecond; }
+double CallSeconds(Micros time) { return static_cast<double>(time) / kSecond; }
 
-bool Matters(const CallRecord& call, TableDetail detail) {
+bool IsRelevantCall(const CallRecord& call, TableDetail detail) {
   if (call.kind() == crashtest::NOTE && !call.name().empty() && !call.has_failed() &&
       detail == TableDetail::kCalls) {
     return false;
   }
   if (call.kind() == crashtest::KEEP_ALIVE) {
-    return call.has_failed() || call.outcome().empty() || call.took() >= kSlowReply;
+    return call.has_failed() || call.outcome().empty() || call.took() >= kSlowReplyThreshold;
   }
   return !call.is_outside_prefix() || call.lease() != 0;
 }
 
-std::vector<CallRow> RowsOf(const CrashRun& run, TableDetail detail) {
+std::vector<CallRow> BuildCallRows(const CrashRun& run, TableDetail detail) {
   std::vector<CallRow> rows;
   // The test logs its own notes at once, and the node's records only at the next poll.
   std::vector<int> order(static_cast<std::size_t>(run.calls_size()));
@@ -59,7 +59,7 @@ std::vector<CallRow> RowsOf(const CrashRun& run, TableDetail detail) {
   for (const int i : order) {
     const CallRecord& call = run.calls(i);
     const bool is_point = run.is_reached() && i == static_cast<int>(run.point());
-    if (!is_point && detail != TableDetail::kAll && !Matters(call, detail)) {
+    if (!is_point && detail != TableDetail::kAll && !IsRelevantCall(call, detail)) {
       continue;
     }
     const CallRecord* const last =
@@ -75,18 +75,18 @@ std::vector<CallRow> RowsOf(const CrashRun& run, TableDetail detail) {
   return rows;
 }
 
-std::string OutcomeText(const CallRecord& call) {
+std::string DescribeCallOutcome(const CallRecord& call) {
   std::string outcome = call.outcome().empty() ? "no reply" : call.outcome();
   outcome += call.has_timed_out() ? "; the call timed out" : "";
-  return call.took() < kSlowReply
+  return call.took() < kSlowReplyThreshold
              ? outcome
-             : fmt::format("{}, after {:.1f} s", outcome, SecondsIn(call.took()));
+             : fmt::format("{}, after {:.1f} s", outcome, CallSeconds(call.took()));
 }
 
-std::string LineOf(const CallRow& row, Micros began, int endpoints, std::size_t width) {
+std::string FormatCallRow(const CallRow& row, Micros start_time, int endpoints, std::size_t width) {
   const CallRecord& call = *row.call;
   std::string line = fmt::format("  {} {:5.1f} s  ", row.is_point ? '>' : ' ',
-                                 SecondsIn(call.time() - std::min(began, call.time())));
+                                 CallSeconds(call.time() - std::min(start_time, call.time())));
   if (call.name().empty()) {
     line += "-- " + call.outcome();
   } else {
@@ -97,18 +97,18 @@ std::string LineOf(const CallRow& row, Micros began, int endpoints, std::size_t 
     }
     const std::string number = call.number() == 0 || call.kind() == crashtest::KEEP_ALIVE
                                    ? ""
-                                   : fmt::format("{} {}", NameOf(call.kind()), call.number());
+                                   : fmt::format("{} {}", CallKindName(call.kind()), call.number());
     line += fmt::format("{:9} {:{}}  {}", number, call.name() + call.detail(), width,
-                        OutcomeText(call));
+                        DescribeCallOutcome(call));
   }
   return line + (row.repeats > 1 ? fmt::format(" ({} times)\n", row.repeats) : "\n");
 }
 
 /// Lists calls with their times and outcomes. Consecutive equal calls share a line. Except with
 /// kAll, lists only the calls around the point.
-std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail) {
+std::string FormatCallTable(const CrashRun& run, int endpoints, TableDetail detail) {
   const bool is_complete = detail == TableDetail::kAll;
-  const std::vector<CallRow> rows = RowsOf(run, detail);
+  const std::vector<CallRow> rows = BuildCallRows(run, detail);
   const auto point =
       static_cast<std::size_t>(std::ranges::find_if(rows, &CallRow::is_point) - rows.begin());
   const std::size_t first = is_complete ? 0 : point - std::min(point, kRowsBeforePoint);
@@ -121,12 +121,12 @@ std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail) {
   }
   std::string table = first > 0 ? "      ...\n" : "";
   for (std::size_t i = first; i < end; ++i) {
-    table += LineOf(rows[i], run.began(), endpoints, width);
+    table += FormatCallRow(rows[i], run.began(), endpoints, width);
   }
   table += end < rows.size() ? "      ... calls.log beside the output has all calls\n" : "";
-  for (std::size_t i = end, notes = 0; i < rows.size() && notes < kLaterNotes; ++i) {
+  for (std::size_t i = end, notes = 0; i < rows.size() && notes < kMaxLaterNotes; ++i) {
     if (rows[i].call->name().empty()) {
-      table += LineOf(rows[i], run.began(), endpoints, width);
+      table += FormatCallRow(rows[i], run.began(), endpoints, width);
       ++notes;
     }
   }
@@ -135,29 +135,29 @@ std::string CallTable(const CrashRun& run, int endpoints, TableDetail detail) {
 
 /// Quotes an argument for any POSIX shell. Unprintable bytes are written as calls of printf, except
 /// newlines, which command substitution would drop.
-std::string CommandWord(const std::string& word) {
-  std::string joined = word;
+std::string QuoteShellArg(const std::string& arg) {
+  std::string joined = arg;
   std::erase(joined, '\n');
-  const bool is_printable = text::Printable(joined) == joined;
+  const bool is_printable = text::EscapeForTerminal(joined) == joined;
   std::string quoted;
-  for (const char c : offline::ShellWord(word)) {
+  for (const char c : offline::ShellQuote(arg)) {
     quoted += is_printable || c == '\n' || (c >= ' ' && c <= '~')
                   ? std::string(1, c)
                   : fmt::format(R"sh('"$(printf '\{:03o}')"')sh", static_cast<unsigned char>(c));
   }
-  return word.empty() ? "''" : quoted;
+  return arg.empty() ? "''" : quoted;
 }
 
-std::string PointOptions(const CrashPoint& point) {
-  return fmt::format("--point {}:{}{}{}", point.occurrence, RowOf(point.fault).name,
-                     point.name.empty() ? "" : " --call " + CommandWord(point.name),
+std::string FormatPointFlags(const CrashPoint& point) {
+  return fmt::format("--point {}:{}{}{}", point.occurrence, GetFaultSpec(point.fault).name,
+                     point.name.empty() ? "" : " --call " + QuoteShellArg(point.name),
                      point.mark == 0 ? "" : fmt::format(" --mark {}", point.mark));
 }
 
-std::string RepeatCommand(const RunOptions& options, const CrashPoint& point) {
-  std::string line = "cairn crashtest " + PointOptions(point);
+std::string FormatReproCommand(const RunOptions& options, const CrashPoint& point) {
+  std::string line = "cairn crashtest " + FormatPointFlags(point);
   const auto add = [&line](bool is_given, const char* option, const std::string& value) {
-    line += is_given ? fmt::format(" {} {}", option, CommandWord(value)) : "";
+    line += is_given ? fmt::format(" {} {}", option, QuoteShellArg(value)) : "";
   };
   const auto seconds = [](Micros time) {
     return fmt::format("{}", static_cast<double>(time) / 1e6);
@@ -173,7 +173,7 @@ std::string RepeatCommand(const RunOptions& options, const CrashPoint& point) {
   add(options.outage.has_value(), "--outage", seconds(options.outage.value_or(0)));
   add(options.settle != RunOptions().settle, "--settle", seconds(options.settle));
   add(options.timeout != RunOptions().timeout, "--timeout", seconds(options.timeout));
-  return line + " -- " + CommandText(options.command);
+  return line + " -- " + FormatShellCommand(options.command);
 }
 
 void RemoveColours(std::string* line) {
@@ -187,21 +187,21 @@ void RemoveColours(std::string* line) {
   }
 }
 
-std::string ExitText(int code) {
-  return code == kNoExitCode ? "timed out" : fmt::format("exited {}", code);
+std::string DescribeExitCode(int code) {
+  return code == kTimedOutExitCode ? "timed out" : fmt::format("exited {}", code);
 }
 
-std::string OutputText(const char* who, int code, const std::string& path) {
-  const std::string lines = LastLinesOf(path);
-  return fmt::format("  the {} {}{}\n{}", who, ExitText(code),
+std::string DescribeProcessOutput(const char* process_name, int code, const std::string& path) {
+  const std::string lines = FormatOutputTail(path);
+  return fmt::format("  the {} {}{}\n{}", process_name, DescribeExitCode(code),
                      lines.empty() ? ", without output" : "; its output ends with:", lines);
 }
 
-const char* SentenceOf(const CrashPoint& point, const CrashRun& run) {
+const char* ExplainCrashRun(const CrashPoint& point, const CrashRun& run) {
   if (run.is_reached()) {
     return point.fault == Fault::kAfter && run.is_variant()
                ? "The node applied the write, but the connection was cut before the reply."
-               : RowOf(point.fault).sentence;
+               : GetFaultSpec(point.fault).explanation;
   }
   return run.exit_code() != 0 || run.check_exit_code() != 0 ? "This run failed without any fault."
          : point.baseline == nullptr
@@ -210,33 +210,35 @@ const char* SentenceOf(const CrashPoint& point, const CrashRun& run) {
                "files in $CAIRN_RUN_DIR.";
 }
 
-std::string Details(const RunOptions& options, const CrashPoint& point, const CrashRun& run,
-                    const std::string& folder) {
+std::string FormatFailureDetails(const RunOptions& options, const CrashPoint& point,
+                                 const CrashRun& run, const std::string& folder) {
   const bool hits_watches = (point.fault >= Fault::kWatch && point.fault <= Fault::kOutage) ||
                             point.fault == Fault::kFreeze;
   const TableDetail detail = hits_watches ? TableDetail::kEvents : TableDetail::kCalls;
-  std::string details =
-      fmt::format("  {}\n{}{}{}", SentenceOf(point, run), CallTable(run, options.endpoints, detail),
-                  OutputOfServices(options, folder),
-                  OutputText("command", run.exit_code(), folder + kCommandOutput));
+  std::string details = fmt::format(
+      "  {}\n{}{}{}", ExplainCrashRun(point, run), FormatCallTable(run, options.endpoints, detail),
+      FormatServiceOutput(options, folder),
+      DescribeProcessOutput("command", run.exit_code(), folder + kCommandOutputFile));
   if (!options.check.empty()) {
-    details += OutputText("check", run.check_exit_code(), folder + kCheckOutput);
+    details += DescribeProcessOutput("check", run.check_exit_code(), folder + kCheckOutputFile);
   }
   if (run.is_failover() && run.exit_code() != 0) {
     details += "  The cluster was available at another endpoint, so the command must exit 0.\n";
-  } else if (options.check.empty() && run.allows_failure() && run.exit_code() != kNoExitCode) {
+  } else if (options.check.empty() && run.allows_failure() &&
+             run.exit_code() != kTimedOutExitCode) {
     details +=
         "  Without --check, the command must recover and exit 0. If it may stop with an error, "
         "verify its data with --check.\n";
   }
-  return fmt::format("{}  output: {}{}\n  repeat it with: {}\n", details, text::Printable(folder),
-                     kCommandOutput, RepeatCommand(options, point));
+  return fmt::format("{}  output: {}{}\n  repeat it with: {}\n", details,
+                     text::EscapeForTerminal(folder), kCommandOutputFile,
+                     FormatReproCommand(options, point));
 }
 
-std::string ResultText(Verdict verdict, const CrashPoint& point, const CrashRun& run) {
-  const auto made = static_cast<std::uint64_t>(std::ranges::count_if(
-      run.calls(), [&point](const CallRecord& call) { return point.Counts(call); }));
-  const std::string counted = point.name.empty() ? NameOf(point.kind) : "such call";
+std::string DescribeVerdict(Verdict verdict, const CrashPoint& point, const CrashRun& run) {
+  const auto call_count = static_cast<std::uint64_t>(std::ranges::count_if(
+      run.calls(), [&point](const CallRecord& call) { return point.Matches(call); }));
+  const std::string noun = point.name.empty() ? CallKindName(point.kind) : "such call";
   switch (verdict) {
     case Verdict::kPassed:
       return run.exit_code() == 0 ? "ok"
@@ -253,30 +255,30 @@ std::string ResultText(Verdict verdict, const CrashPoint& point, const CrashRun&
       break;
   }
   return fmt::format("NOT REACHED (exit {} after {})", run.exit_code(),
-                     text::Plural(made, counted.c_str(), counted == "watch" ? "es" : "s"));
+                     text::Plural(call_count, noun.c_str(), noun == "watch" ? "es" : "s"));
 }
 
 /// Returns the last line that the check printed if it failed, or else the command's last line.
 std::string LastLineOfFailure(const CrashRun& run, const std::string& folder) {
-  const std::string lines =
-      LastLinesOf(folder + (run.check_exit_code() != 0 ? kCheckOutput : kCommandOutput));
+  const std::string lines = FormatOutputTail(
+      folder + (run.check_exit_code() != 0 ? kCheckOutputFile : kCommandOutputFile));
   return lines.empty() ? "" : lines.substr(lines.rfind('\n', lines.size() - 2) + 1);
 }
 
 }  // namespace
 
-std::string CommandText(const std::vector<std::string>& command) {
+std::string FormatShellCommand(const std::vector<std::string>& command) {
   std::string line;
-  for (const std::string& word : command) {
-    line += (line.empty() ? "" : " ") + CommandWord(word);
+  for (const std::string& arg : command) {
+    line += (line.empty() ? "" : " ") + QuoteShellArg(arg);
   }
   return line;
 }
 
-std::string OutputOfServices(const RunOptions& options, const std::string& folder) {
+std::string FormatServiceOutput(const RunOptions& options, const std::string& folder) {
   std::string output;
   for (std::size_t i = 0; i < options.services.size(); ++i) {
-    const std::string lines = LastLinesOf(folder + ServiceOutput(i));
+    const std::string lines = FormatOutputTail(folder + ServiceOutputFile(i));
     output += lines.empty()
                   ? fmt::format("  service {} has printed nothing\n", i + 1)
                   : fmt::format("  the output of service {} ends with:\n{}", i + 1, lines);
@@ -284,8 +286,8 @@ std::string OutputOfServices(const RunOptions& options, const std::string& folde
   return output;
 }
 
-Verdict Judge(const RunOptions& options, const CrashRun& run) {
-  if (run.exit_code() == kNoExitCode || run.check_exit_code() == kNoExitCode) {
+Verdict JudgeRun(const RunOptions& options, const CrashRun& run) {
+  if (run.exit_code() == kTimedOutExitCode || run.check_exit_code() == kTimedOutExitCode) {
     return Verdict::kTimedOut;
   }
   if (!run.is_reached() && run.skipped().empty()) {
@@ -297,49 +299,52 @@ Verdict Judge(const RunOptions& options, const CrashRun& run) {
                                                                            : Verdict::kSkipped;
 }
 
-PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, const CrashRun& run,
-                        const std::string& folder) {
+PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
+                             const CrashRun& run, const std::string& folder) {
   constexpr std::array kResults = {"passed", "skipped", "failed", "timed_out", "not_reached"};
-  const FaultRow& row = RowOf(point.fault);
+  const FaultSpec& spec = GetFaultSpec(point.fault);
   const CallRecord* const call =
       run.is_reached() ? &run.calls(static_cast<int>(run.point())) : nullptr;
   PointReport report;
   report.fault = point.fault;
   report.is_injected = run.is_reached() && run.skipped().empty();
-  report.verdict = Judge(options, run);
-  report.title = call == nullptr && !point.name.empty()
-                     ? fmt::format("{}, occurrence {}, fault {}", text::Printable(point.name),
-                                   point.occurrence, row.name)
-                 : call == nullptr
-                     ? fmt::format("{} {}, fault {}", NameOf(point.kind), point.number, row.name)
-                     : fmt::format("{} {}{}: {}", NameOf(call->kind()), call->number(),
-                                   call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
-                                   run.revoked_ttl() == 0
-                                       ? row.effect
-                                       : fmt::format("held until the test revokes a lease of {} s",
-                                                     run.revoked_ttl()));
-  report.result = ResultText(report.verdict, point, run);
+  report.verdict = JudgeRun(options, run);
+  report.title =
+      call == nullptr && !point.name.empty()
+          ? fmt::format("{}, occurrence {}, fault {}", text::EscapeForTerminal(point.name),
+                        point.occurrence, spec.name)
+      : call == nullptr
+          ? fmt::format("{} {}, fault {}", CallKindName(point.kind), point.number, spec.name)
+          : fmt::format("{} {}{}: {}", CallKindName(call->kind()), call->number(),
+                        call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
+                        run.revoked_ttl() == 0
+                            ? spec.effect
+                            : fmt::format("held until the test revokes a lease of {} s",
+                                          run.revoked_ttl()));
+  report.result = DescribeVerdict(report.verdict, point, run);
   if (report.is_failure()) {
-    report.details = Details(options, point, run, folder);
-    report.summary = fmt::format("  output: {}{}\n  repeat it with: {}\n", text::Printable(folder),
-                                 kCommandOutput, PointOptions(point));
+    report.details = FormatFailureDetails(options, point, run, folder);
+    report.summary =
+        fmt::format("  output: {}{}\n  repeat it with: {}\n", text::EscapeForTerminal(folder),
+                    kCommandOutputFile, FormatPointFlags(point));
     // With a service the command only observes, so equal output need not mean the same cause.
     const std::string last_line = LastLineOfFailure(run, folder);
     report.symptom = last_line.empty()
                          ? ""
-                         : fmt::format("{} {} {} {}", row.name, report.result,
+                         : fmt::format("{} {} {} {}", spec.name, report.result,
                                        options.services.empty() ? "" : point.name, last_line);
-    std::ofstream(folder + "/calls.log") << CallTable(run, options.endpoints, TableDetail::kAll);
+    std::ofstream(folder + "/calls.log")
+        << FormatCallTable(run, options.endpoints, TableDetail::kAll);
   }
-  report.test_name = fmt::format("{}:{} {}{}", point.occurrence, row.name, point.name,
+  report.test_name = fmt::format("{}:{} {}{}", point.occurrence, spec.name, point.name,
                                  point.mark == 0 ? "" : fmt::format(" after mark {}", point.mark));
-  report.took = run.took();
+  report.duration = run.took();
   const auto code = [](int exit_code) {
-    return exit_code == kNoExitCode ? text::Json() : text::Json(exit_code);
+    return exit_code == kTimedOutExitCode ? text::Json() : text::Json(exit_code);
   };
   const CallKind kind = point.baseline == nullptr && call != nullptr ? call->kind() : point.kind;
-  report.json = {{kind == crashtest::KEEP_ALIVE ? "keep_alive" : NameOf(kind), point.number},
-                 {"crash", row.name},
+  report.json = {{kind == crashtest::KEEP_ALIVE ? "keep_alive" : CallKindName(kind), point.number},
+                 {"crash", spec.name},
                  {"request", call != nullptr ? text::Json(call->name()) : text::Json()},
                  {"result", kResults.at(static_cast<std::size_t>(report.verdict))},
                  {"exit_code", code(run.exit_code())},
@@ -356,21 +361,22 @@ PointReport ReportPoint(const RunOptions& options, const CrashPoint& point, cons
   return report;
 }
 
-std::string LastLinesOf(const std::string& path) {
+std::string FormatOutputTail(const std::string& path) {
   std::ifstream file(path, std::ios::ate);
   file.seekg(std::max<std::streamoff>(file.tellg() - kOutputTailBytes, 0));
   std::deque<std::string> lines;
   for (std::string line; std::getline(file, line);) {
     RemoveColours(&line);
     line.erase(line.find_last_not_of("\r\t ") + 1);
-    line = line.size() > kOutputLineBytes ? line.substr(0, kOutputLineBytes) + "..." : line;
+    line = line.size() > kMaxOutputLineBytes ? line.substr(0, kMaxOutputLineBytes) + "..." : line;
     if (!line.empty() && (lines.empty() || lines.back() != line)) {
       lines.push_back(line);
     }
   }
   std::string shown;
-  for (std::size_t i = lines.size() - std::min(lines.size(), kOutputLines); i < lines.size(); ++i) {
-    shown += "    | " + text::Printable(lines[i]) + "\n";
+  for (std::size_t i = lines.size() - std::min(lines.size(), kMaxOutputLines); i < lines.size();
+       ++i) {
+    shown += "    | " + text::EscapeForTerminal(lines[i]) + "\n";
   }
   return shown;
 }

@@ -12,7 +12,7 @@ namespace cairn::cli {
 
 enum class Verdict : std::uint8_t { kPassed, kSkipped, kFailed, kTimedOut, kNotReached };
 
-[[nodiscard]] Verdict Judge(const RunOptions& options, const CrashRun& run);
+[[nodiscard]] Verdict JudgeRun(const RunOptions& options, const CrashRun& run);
 
 struct PointReport {
   Fault fault = Fault::kBefore;
@@ -24,23 +24,23 @@ struct PointReport {
   std::string summary;  ///< Replaces the details if an earlier failure has the same symptom.
   std::string symptom;  ///< The fault and the last line of output; empty without output.
   std::string test_name;
-  Micros took = 0;
+  Micros duration = 0;
   text::Json json;
 
   [[nodiscard]] bool is_failure() const { return verdict > Verdict::kSkipped; }
 };
 
 /// Reads the run's output from `folder`. After a failure, also writes calls.log there.
-[[nodiscard]] PointReport ReportPoint(const RunOptions& options, const CrashPoint& point,
-                                      const CrashRun& run, const std::string& folder);
+[[nodiscard]] PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
+                                           const CrashRun& run, const std::string& folder);
 
 /// Returns the last lines of the file, indented and safe to print. Each line ends with a newline.
-[[nodiscard]] std::string LastLinesOf(const std::string& path);
+[[nodiscard]] std::string FormatOutputTail(const std::string& path);
 
 /// Returns the last lines of each service's output, under a heading.
-[[nodiscard]] std::string OutputOfServices(const RunOptions& options, const std::string& folder);
+[[nodiscard]] std::string FormatServiceOutput(const RunOptions& options, const std::string& folder);
 
 /// Joins the arguments, quoted for any POSIX shell.
-[[nodiscard]] std::string CommandText(const std::vector<std::string>& command);
+[[nodiscard]] std::string FormatShellCommand(const std::vector<std::string>& command);
 
 }  // namespace cairn::cli

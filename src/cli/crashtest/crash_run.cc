@@ -13,7 +13,7 @@
 namespace cairn::cli {
 namespace {
 
-constexpr Micros kCheckPause = kSecond / 4;
+constexpr Micros kCheckRetryInterval = kSecond / 4;
 
 class FaultRun {
  public:
@@ -22,8 +22,8 @@ class FaultRun {
 
   CrashRun Execute(bool is_variant) && {
     run_.set_is_variant(is_variant);
-    run_.set_setup_exit_code(
-        driver_.RunShell(options_.setup, kSetupOutput, system::MonotonicNow() + options_.timeout));
+    run_.set_setup_exit_code(driver_.RunShell(options_.setup, kSetupOutputFile,
+                                              system::MonotonicNow() + options_.timeout));
     if (run_.setup_exit_code() == 0) {
       RunApplication();
       RunCheck();
@@ -36,37 +36,37 @@ class FaultRun {
 
  private:
   [[nodiscard]] bool is_baseline() const { return point_.number == 0; }
-  [[nodiscard]] Micros stop_time() const {
-    return is_baseline() ? std::min(kServiceStopTime, options_.timeout) : options_.settle;
+  [[nodiscard]] Micros stop_timeout() const {
+    return is_baseline() ? std::min(kServiceStopTimeout, options_.timeout) : options_.settle;
   }
 
   void RunApplication() {
     std::set<api::LeaseId> setup_leases;
-    for (const api::LeaseState& lease : driver_.Leases()) {
+    for (const api::LeaseState& lease : driver_.ListLeases()) {
       setup_leases.insert(lease.id);
-      if (lease.seconds > kLongestAwaitedTtl) {
-        driver_.log.spared_leases.insert(lease.id);
+      if (lease.seconds > kMaxAwaitedTtlSeconds) {
+        driver_.log.exempt_leases.insert(lease.id);
       }
     }
-    for (const CallKind kind : RowOf(point_.fault).kinds) {
+    for (const CallKind kind : GetFaultSpec(point_.fault).kinds) {
       plan_.set_held_kinds(is_baseline() ? 0 : plan_.held_kinds() | 1U << kind);
     }
     driver_.Poll();
-    driver_.log.is_open = true;
+    driver_.log.is_recording = true;
     run_.set_began(system::MonotonicNow());
     for (const std::string& service : options_.services) {
-      driver_.application.AddService(service, stop_time());
+      driver_.application.AddService(service, stop_timeout());
     }
     // The baseline showed that the services can run.
     driver_.may_service_exit = point_.baseline != nullptr;
     driver_.StartCommand();
-    if (!is_baseline() && HoldPoint()) {
+    if (!is_baseline() && AdvanceToPoint()) {
       run_.set_is_reached(true);
       driver_.is_injecting = driver_.may_service_exit = true;
       InjectFault(point_.fault, setup_leases, &driver_);
       driver_.is_injecting = false;
     }
-    const int healed = run_.calls_size();
+    const int healed_index = run_.calls_size();
     const std::uint64_t received = plan_.received();
     plan_.Clear();
     plan_.set_prefix(options_.prefix);
@@ -77,47 +77,47 @@ class FaultRun {
     const bool has_lost_lease =
         point_.baseline != nullptr && run_.ended_leases() > point_.baseline->ended_leases;
     run_.set_allows_failure(run_.is_reached() && !run_.is_failover() &&
-                            (RowOf(point_.fault).allows_failure || has_lost_lease));
+                            (GetFaultSpec(point_.fault).allows_failure || has_lost_lease));
     // After a fault, keep recording, so that a failure shows the services' calls during the check.
-    driver_.log.is_open = run_.is_reached() && !options_.services.empty();
-    if (driver_.log.is_open && !options_.check.empty()) {
-      AwaitRenewals(healed);
+    driver_.log.is_recording = run_.is_reached() && !options_.services.empty();
+    if (driver_.log.is_recording && !options_.check.empty()) {
+      AwaitRenewals(healed_index);
       driver_.log.AddNote("the command has ended, and the check begins");
     }
   }
 
   /// Waits until each lease that was renewed before the call at `healed_index` is renewed again or
   /// ends. A service that has stopped its keep-alives looks healthy until its lease expires.
-  void AwaitRenewals(int healed) {
-    std::set<api::LeaseId> present;
-    for (const api::LeaseState& lease : driver_.Leases()) {
+  void AwaitRenewals(int healed_index) {
+    std::set<api::LeaseId> live;
+    for (const api::LeaseState& lease : driver_.ListLeases()) {
       if (lease.seconds * kSecond <= options_.timeout) {
-        present.insert(lease.id);
+        live.insert(lease.id);
       }
     }
-    std::set<api::LeaseId> doubtful;
+    std::set<api::LeaseId> unrenewed;
     int next = 0;
     driver_.Wait(options_.timeout + kSecond, [&] {
       for (; next < run_.calls_size(); ++next) {
         const CallRecord& call = run_.calls(next);
-        if (next < healed && call.kind() == crashtest::KEEP_ALIVE &&
-            present.contains(call.lease())) {
-          doubtful.insert(call.lease());
+        if (next < healed_index && call.kind() == crashtest::KEEP_ALIVE &&
+            live.contains(call.lease())) {
+          unrenewed.insert(call.lease());
         } else {
-          doubtful.erase(call.lease());  // Renewed, revoked or expired.
+          unrenewed.erase(call.lease());  // Renewed, revoked or expired.
         }
       }
-      return doubtful.empty();
+      return unrenewed.empty();
     });
   }
 
   /// Releases calls until the point's call arrives, and makes it the target of the interception.
   /// Returns false if the call does not arrive, or if the fault does not apply to it.
-  bool HoldPoint() {
+  bool AdvanceToPoint() {
     int next = 0;
     const auto has_candidate = [&] {
       for (; next < run_.calls_size(); ++next) {
-        if (point_.Counts(run_.calls(next)) && ++occurrences_ >= point_.occurrence) {
+        if (point_.Matches(run_.calls(next)) && ++occurrences_ >= point_.occurrence) {
           return true;
         }
       }
@@ -141,7 +141,7 @@ class FaultRun {
         return true;
       }
       if (point_.baseline == nullptr) {
-        run_.set_skipped(fmt::format("the call is no {}", RowOf(point_.fault).needs));
+        run_.set_skipped(fmt::format("the call is no {}", GetFaultSpec(point_.fault).requirement));
       }
       if (point_.name.empty()) {
         return false;
@@ -155,17 +155,17 @@ class FaultRun {
       driver_.WaitForApplication(options_.settle / 2, has_watch);
       call->set_has_watch(has_watch());
     }
-    return AppliesTo(point_.fault, *call);
+    return FaultAppliesTo(point_.fault, *call);
   }
 
   /// A service may still be recovering, so with services the check is repeated until it passes.
   void RunCheck() {
     const Micros deadline = system::MonotonicNow() + options_.timeout;
-    for (std::error_code ignored;; driver_.Wait(kCheckPause, nullptr)) {
-      std::filesystem::remove(folder_ + kCheckOutput, ignored);
-      const Micros began = system::MonotonicNow();
+    for (std::error_code ignored;; driver_.Wait(kCheckRetryInterval, nullptr)) {
+      std::filesystem::remove(folder_ + kCheckOutputFile, ignored);
+      const Micros start_time = system::MonotonicNow();
       run_.set_check_exit_code(
-          driver_.RunShell(options_.check, kCheckOutput, began + options_.timeout));
+          driver_.RunShell(options_.check, kCheckOutputFile, start_time + options_.timeout));
       if (run_.check_exit_code() == 0 || options_.services.empty() || !driver_.status().ok() ||
           system::MonotonicNow() >= deadline) {
         return;
@@ -174,20 +174,20 @@ class FaultRun {
   }
 
   void StopServices() {
-    driver_.log.is_open = false;
+    driver_.log.is_recording = false;
     std::error_code ignored;
     std::vector<std::uintmax_t> sizes(options_.services.size());
     for (std::size_t i = 0; i < sizes.size(); ++i) {
-      sizes[i] = std::filesystem::file_size(folder_ + ServiceOutput(i), ignored);
+      sizes[i] = std::filesystem::file_size(folder_ + ServiceOutputFile(i), ignored);
     }
-    const Micros began = system::MonotonicNow();
+    const Micros start_time = system::MonotonicNow();
     driver_.application.StopServices();
     driver_.PollUntil([this] { return !driver_.application.has_running_service(); });
     run_.set_has_killed_service(is_baseline() && !sizes.empty() &&
-                                system::MonotonicNow() >= began + stop_time());
+                                system::MonotonicNow() >= start_time + stop_timeout());
     // Drop the output of the shutdown, which would hide the lines that explain a failure.
     for (std::size_t i = 0; i < sizes.size() && !run_.has_killed_service(); ++i) {
-      std::filesystem::resize_file(folder_ + ServiceOutput(i), sizes[i], ignored);
+      std::filesystem::resize_file(folder_ + ServiceOutputFile(i), sizes[i], ignored);
     }
   }
 
@@ -204,9 +204,9 @@ class FaultRun {
 
 CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point, bool is_variant,
                       const std::string& folder) {
-  const Micros began = system::MonotonicNow();
+  const Micros start_time = system::MonotonicNow();
   CrashRun run = FaultRun(options, point, folder).Execute(is_variant);
-  run.set_took(system::MonotonicNow() - began);
+  run.set_took(system::MonotonicNow() - start_time);
   return run;
 }
 

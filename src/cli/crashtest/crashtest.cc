@@ -23,8 +23,8 @@
 #include "cli/crashtest/junit_file.h"
 #include "cli/crashtest/point_runner.h"
 #include "cli/crashtest/run_driver.h"
-#include "cli/locks/end_signal.h"
-#include "cli/locks/lease_verbs.h"
+#include "cli/locks/interrupt.h"
+#include "cli/locks/lease_commands.h"
 #include "cli/locks/supervised_command.h"
 #include "storage/files/files.h"
 
@@ -52,18 +52,18 @@ struct CrashtestOptions {
   std::optional<std::uint16_t> forward_to;
 };
 
-void Discard(const std::string& folder) {
+void RemoveRunFolder(const std::string& folder) {
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
 }
 
 /// Returns kUsage with `problem`, the tail of `file` in `folder`, and the output of the services.
 /// Deletes the folder if there is no output.
-Status ProblemWithOutput(const std::string& problem, const std::string& folder,
-                         const std::string& file, const std::string& services = "") {
-  const std::string lines = LastLinesOf(folder + file) + services;
+Status UsageErrorWithOutput(const std::string& problem, const std::string& folder,
+                            const std::string& file, const std::string& services = "") {
+  const std::string lines = FormatOutputTail(folder + file) + services;
   if (lines.empty()) {
-    Discard(folder);
+    RemoveRunFolder(folder);
     return Status::Usage(problem);
   }
   return Status::Usage(problem + "\n" + lines + "its output is in " + folder + file);
@@ -73,7 +73,7 @@ std::size_t CountCalls(const CrashRun& run, CallKind kind) {
   return static_cast<std::size_t>(std::ranges::count(run.calls(), kind, &CallRecord::kind));
 }
 
-Micros WaitOf(Fault fault, const RunOptions& options) {
+Micros EstimateFaultWait(Fault fault, const RunOptions& options) {
   switch (fault) {
     case Fault::kBefore:
     case Fault::kAfter:
@@ -84,7 +84,7 @@ Micros WaitOf(Fault fault, const RunOptions& options) {
     case Fault::kLateWatch:
       return options.settle / 2;
     case Fault::kOutage:
-      return options.outage.value_or(kOutageTime);
+      return options.outage.value_or(kDefaultOutageDuration);
     case Fault::kKill:
       return options.settle;
     case Fault::kTimeout:
@@ -97,14 +97,14 @@ Micros WaitOf(Fault fault, const RunOptions& options) {
   return 5 * kSecond;
 }
 
-std::string DurationText(const std::vector<CrashPoint>& points, const CrashtestOptions& options,
-                         Micros one_run) {
-  Micros all = 0;
+std::string FormatEstimatedDuration(const std::vector<CrashPoint>& points,
+                                    const CrashtestOptions& options, Micros run_duration) {
+  Micros total = 0;
   for (const CrashPoint& point : points) {
     const bool runs_twice = point.fault == Fault::kAfter || point.fault == Fault::kKill;
-    all += one_run * (runs_twice ? 2 : 1) + WaitOf(point.fault, options.run);
+    total += run_duration * (runs_twice ? 2 : 1) + EstimateFaultWait(point.fault, options.run);
   }
-  const Micros seconds = all / std::min<std::size_t>(options.jobs, points.size()) / kSecond + 1;
+  const Micros seconds = total / std::min<std::size_t>(options.jobs, points.size()) / kSecond + 1;
   return seconds < 90 ? fmt::format("{} s", seconds) : fmt::format("{} min", (seconds + 30) / 60);
 }
 
@@ -116,34 +116,35 @@ class Crashtest {
   /// Returns the exit code. After an interrupt, re-raises the signal, so that a calling script
   /// stops too.
   int Main() {
-    CatchEnd();
+    CatchInterrupts();
     std::signal(SIGCHLD, SIG_DFL);  // Ignoring SIGCHLD would lose the exit codes.
     Status status = Prepare();
     status = status.ok() ? TestAll() : status;
     ::rmdir(root_.c_str());  // This fails if a run was kept.
     const bool is_complete = status.ok();
-    status = is_complete ? Outcome() : status;
+    status = is_complete ? OverallStatus() : status;
     // If the test ran to its end, failed points explain the status, so JUnit needs no error case.
     const bool is_error = !is_complete || std::ranges::none_of(reports_, &PointReport::is_failure);
     const Status written = WriteJUnit(is_error ? status.message() : "", /*is_final=*/true);
     status = is_complete && !written.ok() ? written : status;
     if (options_.json) {
-      text::Json json = OperationJson({"crashtest", {}, {}}, client::ResultOf(status), false);
+      text::Json json =
+          OperationJson({"crashtest", {}, {}}, client::ToOperationResult(status), false);
       json.update(json_);
       json["injected"] = std::ranges::count_if(reports_, &PointReport::is_injected);
       *streams_.out << text::Dump(json) << "\n";
     } else if (status.ok()) {
       Print(Summary());
     } else {
-      Refuse(streams_, false, "crashtest", status);
+      ReportError(streams_, false, "crashtest", status);
     }
     if (is_complete || status.code() == Code::kConditionFailed) {
       PrintUntriedFaults();
     }
-    const int exit_code = Written(streams_, status.code());
-    if (runner_ && runner_->interruption() != 0) {
-      std::signal(runner_->interruption(), SIG_DFL);
-      std::raise(runner_->interruption());
+    const int exit_code = FinishOutput(streams_, status.code());
+    if (runner_ && runner_->interrupt_signal() != 0) {
+      std::signal(runner_->interrupt_signal(), SIG_DFL);
+      std::raise(runner_->interrupt_signal());
     }
     return exit_code;
   }
@@ -153,7 +154,7 @@ class Crashtest {
     RunOptions& run = options_.run;
     if (options_.timeout) {
       const Result<Micros> timeout =
-          TimeoutOf({.config = {}, .key = {}, .timeout = options_.timeout});
+          ResolveTimeout({.config = {}, .key = {}, .timeout = options_.timeout});
       CAIRN_RETURN_IF_ERROR(timeout.status());
       run.timeout = timeout.value();
     }
@@ -198,52 +199,53 @@ class Crashtest {
       CAIRN_RETURN_IF_ERROR(faults.status());
       faults_ = faults.value();
     }
-    for (const FaultRow& row : FaultRows()) {
-      const bool lacks_endpoints = row.fault >= Fault::kLate && run.endpoints == 1;
-      if (lacks_endpoints && faults_.contains(row.fault)) {
+    for (const FaultSpec& spec : AllFaultSpecs()) {
+      const bool lacks_endpoints = spec.fault >= Fault::kLate && run.endpoints == 1;
+      if (lacks_endpoints && faults_.contains(spec.fault)) {
         return Status::Usage(fmt::format(
             "the fault {} needs --endpoints 3, because only a client of several nodes can meet it",
-            row.name));
+            spec.name));
       }
-      if (!faults_.contains(row.fault) && !options_.point) {
-        untried_[row.fault] = lacks_endpoints                                  ? "use --endpoints 3"
-                              : row.fault == Fault::kKill && run.check.empty() ? "use --check"
-                                                                               : "use --faults";
-        json_["not_tried"].push_back(row.name);
+      if (!faults_.contains(spec.fault) && !options_.point) {
+        untried_[spec.fault] = lacks_endpoints ? "use --endpoints 3"
+                               : spec.fault == Fault::kKill && run.check.empty() ? "use --check"
+                                                                                 : "use --faults";
+        json_["not_tried"].push_back(spec.name);
       }
     }
     return Status::Ok();
   }
 
   Status TestAll() {
-    const auto take = [this](const CrashPoint& point, CrashRun run, const std::string& folder) {
+    const auto callback = [this](const CrashPoint& point, CrashRun run, const std::string& folder) {
       CAIRN_RETURN_IF_ERROR(CheckRun(run, folder));
-      return point.number == 0 ? TakeBaseline(std::move(run), folder) : Report(point, run, folder);
+      return point.number == 0 ? OnBaselineRun(std::move(run), folder)
+                               : OnPointRun(point, run, folder);
     };
     const RunOptions& run = options_.run;
     if (!options_.point) {
       // The second run without a fault shows which parts of the keys are random.
-      CAIRN_RETURN_IF_ERROR(runner_->Test(run, {CrashPoint{}}, take));
-      CAIRN_RETURN_IF_ERROR(runner_->Test(run, {CrashPoint{}}, take));
-      CAIRN_RETURN_IF_ERROR(run.services.empty() ? Status::Ok() : CheckServicesMatter());
+      CAIRN_RETURN_IF_ERROR(runner_->TestPoints(run, {CrashPoint{}}, callback));
+      CAIRN_RETURN_IF_ERROR(runner_->TestPoints(run, {CrashPoint{}}, callback));
+      CAIRN_RETURN_IF_ERROR(run.services.empty() ? Status::Ok() : CheckServicesAreTested());
       PrintPlan(*std::exchange(first_run_, std::nullopt));
     }
-    return runner_->Test(run, plan_.points, take);
+    return runner_->TestPoints(run, plan_.points, callback);
   }
 
   /// Runs the command and the check once without the services. If that makes no difference, no
   /// point could test the services. In a correct test this run fails or hangs, so its timeout is
   /// only about the duration of a normal run.
-  Status CheckServicesMatter() {
-    RunOptions alone = options_.run;
-    alone.services.clear();
-    alone.timeout = first_run_->took() + 2 * kSecond;
+  Status CheckServicesAreTested() {
+    RunOptions without_services = options_.run;
+    without_services.services.clear();
+    without_services.timeout = first_run_->took() + 2 * kSecond;
     const auto count = [](const CrashRun& run) {
       return std::ranges::count_if(run.calls(), &CallRecord::number);
     };
-    const auto take = [&](const CrashPoint& /*point*/, const CrashRun& run,
-                          const std::string& folder) {
-      Discard(folder);
+    const auto callback = [&](const CrashPoint& /*point*/, const CrashRun& run,
+                              const std::string& folder) {
+      RemoveRunFolder(folder);
       if (run.code() != 0 || run.setup_exit_code() != 0 || run.exit_code() != 0) {
         return Status::Ok();
       }
@@ -257,34 +259,34 @@ class Crashtest {
                        "the service has done its work")
                  : Status::Ok();
     };
-    return runner_->Test(alone, {CrashPoint{}}, take);
+    return runner_->TestPoints(without_services, {CrashPoint{}}, callback);
   }
 
-  [[nodiscard]] Status ProblemOfServices(const std::string& problem,
-                                         const std::string& folder) const {
+  [[nodiscard]] Status UsageErrorWithServiceOutput(const std::string& problem,
+                                                   const std::string& folder) const {
     return Status::Usage(fmt::format("{}\n{}the files of this run are in {}", problem,
-                                     OutputOfServices(options_.run, folder), folder));
+                                     FormatServiceOutput(options_.run, folder), folder));
   }
 
   /// Returns an error if the whole test must stop.
   [[nodiscard]] Status CheckRun(const CrashRun& run, const std::string& folder) const {
     if (run.has_service_exited()) {
-      return ProblemOfServices(run.message(), folder);
+      return UsageErrorWithServiceOutput(run.message(), folder);
     }
     if (static_cast<Code>(run.code()) == Code::kUsage) {
-      Discard(folder);
+      RemoveRunFolder(folder);
       return Status::Usage(run.message());
     }
     if (run.code() != 0) {
       return Status::Other(run.message() + "\nthe files of this run are in " + folder);
     }
     if (run.setup_exit_code() != 0) {
-      return ProblemWithOutput("--setup " + Failure(run.setup_exit_code(), ""), folder,
-                               kSetupOutput);
+      return UsageErrorWithOutput("--setup " + DescribeFailure(run.setup_exit_code(), ""), folder,
+                                  kSetupOutputFile);
     }
-    if (run.exit_code() == SupervisedCommand::kCantRun &&
-        LastLinesOf(folder + kCommandOutput).empty()) {
-      Discard(folder);
+    if (run.exit_code() == SupervisedCommand::kCannotRun &&
+        FormatOutputTail(folder + kCommandOutputFile).empty()) {
+      RemoveRunFolder(folder);
       return Status::Usage("can't run " + text::Quote(options_.run.command.front(), PATH_MAX) +
                            "; check that it exists and is executable, and write ./NAME for a file "
                            "in this directory");
@@ -292,22 +294,22 @@ class Crashtest {
     return Status::Ok();
   }
 
-  [[nodiscard]] std::string Failure(int exit_code, const char* when) const {
-    return exit_code == kNoExitCode
+  [[nodiscard]] std::string DescribeFailure(int exit_code, const char* when) const {
+    return exit_code == kTimedOutExitCode
                ? fmt::format("did not end within {} s{}; fix it, or raise --timeout",
                              static_cast<double>(options_.run.timeout) / kSecond, when)
                : fmt::format("fails{} (exit {}); it must pass on a new cluster", when, exit_code);
   }
 
   /// Returns why this run without a fault can't serve as a baseline, or "" if it can.
-  [[nodiscard]] std::string ProblemOfCommand(const CrashRun& run) const {
+  [[nodiscard]] std::string FindBaselineProblem(const CrashRun& run) const {
     if (CountCalls(run, crashtest::WRITE) >= kMaxCountedWrites) {
       return "makes " + text::CountText(kMaxCountedWrites) +
              " writes or more; test a smaller workload";
     }
     if (run.exit_code() != 0) {
-      return Failure(run.exit_code(),
-                     first_run_ ? " in its second run without a crash" : " even without a crash");
+      return DescribeFailure(run.exit_code(), first_run_ ? " in its second run without a crash"
+                                                         : " even without a crash");
     }
     if (run.has_misplaced_mark()) {
       return "sets its marks out of order; --begin must come first, and alternate with --end";
@@ -323,29 +325,30 @@ class Crashtest {
     }
     return fmt::format(
         "has no crash point: it makes no {}{}{}; check --faults, --prefix and the marks",
-        faults_.contains(Fault::kOutage) ? "call" : RowOf(*faults_.begin()).needs,
+        faults_.contains(Fault::kOutage) ? "call" : GetFaultSpec(*faults_.begin()).requirement,
         options_.run.prefix.empty() ? "" : " under the prefix " + text::Quote(options_.run.prefix),
         run.marks() > 0 ? " between --begin and --end" : "");
   }
 
-  Status TakeBaseline(CrashRun run, const std::string& folder) {
-    const std::string services = OutputOfServices(options_.run, folder);
-    if (const std::string problem = ProblemOfCommand(run); !problem.empty()) {
-      return ProblemWithOutput("the command " + problem, folder, kCommandOutput, services);
+  Status OnBaselineRun(CrashRun run, const std::string& folder) {
+    const std::string services = FormatServiceOutput(options_.run, folder);
+    if (const std::string problem = FindBaselineProblem(run); !problem.empty()) {
+      return UsageErrorWithOutput("the command " + problem, folder, kCommandOutputFile, services);
     }
     if (run.check_exit_code() != 0) {
-      return ProblemWithOutput("--check " + Failure(run.check_exit_code(), " even without a crash"),
-                               folder, kCheckOutput, services);
+      return UsageErrorWithOutput(
+          "--check " + DescribeFailure(run.check_exit_code(), " even without a crash"), folder,
+          kCheckOutputFile, services);
     }
     if (first_run_ && first_run_->has_killed_service() && run.has_killed_service()) {
-      return ProblemOfServices(
+      return UsageErrorWithServiceOutput(
           fmt::format(
               "--service did not end within {} s after SIGTERM, and was killed; make it "
               "handle that signal",
-              static_cast<double>(std::min(kServiceStopTime, options_.run.timeout)) / kSecond),
+              static_cast<double>(std::min(kServiceStopTimeout, options_.run.timeout)) / kSecond),
           folder);
     }
-    Discard(folder);
+    RemoveRunFolder(folder);
     if (first_run_) {
       plan_ = PlanCrashPoints(*first_run_, run, faults_, options_.all_calls);
     } else {
@@ -355,41 +358,41 @@ class Crashtest {
   }
 
   void PrintPlan(const CrashRun& run) {
-    const bool is_sample = plan_.points.size() < plan_.possible;
+    const bool is_sample = plan_.points.size() < plan_.possible_points;
     json_["writes"] = CountCalls(run, crashtest::WRITE);
     json_["sampled"] = is_sample;
     Print(fmt::format(
         "{}, {}, {}; {}{}; about {}", text::Plural(CountCalls(run, crashtest::WRITE), "write"),
         text::Plural(CountCalls(run, crashtest::READ), "read"),
         text::Plural(CountCalls(run, crashtest::WATCH), "watch", "es"),
-        text::Plural(plan_.possible, "crash point"),
+        text::Plural(plan_.possible_points, "crash point"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
-        DurationText(plan_.points, options_, run.took())));
-    if (plan_.repeated > 0) {
+        FormatEstimatedDuration(plan_.points, options_, run.took())));
+    if (plan_.repeated_points > 0) {
       Print(fmt::format("only the first two calls of each name are points; --all-calls adds {}",
-                        plan_.repeated));
+                        plan_.repeated_points));
     }
-    if (const std::vector<std::string> names = NamesOf(plan_.not_applicable); !names.empty()) {
+    if (const std::vector<std::string> names = ToFaultNames(plan_.not_applicable); !names.empty()) {
       json_["not_applicable"] = names;
       Print(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
     }
   }
 
-  Status Report(const CrashPoint& point, const CrashRun& run, const std::string& folder) {
-    PointReport report = ReportPoint(options_.run, point, run, folder);
+  Status OnPointRun(const CrashPoint& point, const CrashRun& run, const std::string& folder) {
+    PointReport report = BuildPointReport(options_.run, point, run, folder);
     json_["points"].push_back(report.json);
     if (!report.is_failure()) {
-      Discard(folder);
+      RemoveRunFolder(folder);
     }
-    const auto equal = std::ranges::find_if(reports_, [&report](const PointReport& earlier) {
+    const auto same_symptom = std::ranges::find_if(reports_, [&report](const PointReport& earlier) {
       return !report.symptom.empty() && earlier.symptom == report.symptom;
     });
     if (!options_.json || report.is_failure()) {
       *(options_.json ? streams_.err : streams_.out)
           << report.title << " ... " << report.result << "\n"
-          << (equal == reports_.end()
+          << (same_symptom == reports_.end()
                   ? report.details
-                  : "  the output ends as it did at " + equal->title + "\n" + report.summary)
+                  : "  the output ends as it did at " + same_symptom->title + "\n" + report.summary)
           << std::flush;
     }
     reports_.push_back(std::move(report));
@@ -410,7 +413,7 @@ class Crashtest {
                        skipped > 0 ? fmt::format("; {} skipped", skipped) : "");
   }
 
-  [[nodiscard]] Status Outcome() const {
+  [[nodiscard]] Status OverallStatus() const {
     if (std::ranges::any_of(reports_, &PointReport::is_failure)) {
       return {Code::kConditionFailed, Summary()};
     }
@@ -430,19 +433,19 @@ class Crashtest {
             fmt::format("never injected: {}. The lines above say why each point was skipped. Make "
                         "the command wait until these calls have happened, or leave the fault out "
                         "of --faults",
-                        fmt::join(NamesOf(missed), ", "))};
+                        fmt::join(ToFaultNames(missed), ", "))};
   }
 
   [[nodiscard]] Status WriteJUnit(const std::string& error, bool is_final) const {
-    std::string name = "crashtest " + CommandText(options_.run.command);
+    std::string name = "crashtest " + FormatShellCommand(options_.run.command);
     for (const std::string& service : options_.run.services) {
       name += " with " + service;
     }
     return options_.junit.empty()
                ? Status::Ok()
                : WriteJUnitFile(options_.junit,
-                                {name, system::MonotonicNow() - began_, untried_, error}, reports_,
-                                is_final);
+                                {name, system::MonotonicNow() - start_time_, untried_, error},
+                                reports_, is_final);
   }
 
   void PrintUntriedFaults() const {
@@ -453,7 +456,7 @@ class Crashtest {
     std::vector<std::string> groups;
     groups.reserve(by_reason.size());
     for (const auto& [reason, faults] : by_reason) {
-      groups.push_back(fmt::format("{} ({})", fmt::join(NamesOf(faults), ", "), reason));
+      groups.push_back(fmt::format("{} ({})", fmt::join(ToFaultNames(faults), ", "), reason));
     }
     if (!groups.empty()) {
       Print(fmt::format("not tried: {}", fmt::join(groups, "; ")));
@@ -468,7 +471,7 @@ class Crashtest {
 
   static constexpr char kUnfinished[] = "the test was stopped before it had tested all points";
 
-  const Micros began_ = system::MonotonicNow();
+  const Micros start_time_ = system::MonotonicNow();
   CrashtestOptions options_;
   Streams streams_;
   std::set<Fault> faults_;
@@ -485,8 +488,9 @@ class Crashtest {
 };
 
 void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
-  const auto add = [command](const char* name, auto& value, const char* type, const char* what) {
-    return command->add_option(name, value, what)->type_name(type);
+  const auto add = [command](const char* name, auto& value, const char* type,
+                             const char* description) {
+    return command->add_option(name, value, description)->type_name(type);
   };
   const CLI::Validator not_empty = NotEmpty("leave the option out");
   CLI::Option* faults =
@@ -540,14 +544,16 @@ void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto options = std::make_shared<CrashtestOptions>();
   CLI::App* command =
       app->add_subcommand("crashtest", "Test an application against a fault at each of its calls");
-  CLI::Option* words = AddCommandArgument(command, &options->run.command);
+  CLI::Option* command_arg = AddCommandArgument(command, &options->run.command);
   AddTestOptions(command, options.get());
-  const auto add_mark = [&](const char* name, bool* is_given, const char* what) {
-    const auto take = [is_given, words] {
+  const auto add_mark = [&](const char* name, bool* is_given, const char* description) {
+    const auto callback = [is_given, command_arg] {
       *is_given = true;
-      words->required(false);
+      command_arg->required(false);
     };
-    return command->add_flag_callback(name, take, what)->trigger_on_parse()->excludes(words);
+    return command->add_flag_callback(name, callback, description)
+        ->trigger_on_parse()
+        ->excludes(command_arg);
   };
   CLI::Option* begin =
       add_mark("--begin", &options->begin, "called by COMMAND: the crash points begin here");
@@ -572,7 +578,7 @@ void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
       const Status sent = options->forward_to ? RunEtcdForwarder(*options->forward_to,
                                                                  options->run.command, streams.out)
                                               : SendMark(options->begin);
-      *context->exit_code = sent.ok() ? 0 : Refuse(streams, options->json, "crashtest", sent);
+      *context->exit_code = sent.ok() ? 0 : ReportError(streams, options->json, "crashtest", sent);
     } else {
       *context->exit_code = Crashtest(*options, streams).Main();
     }

@@ -1,7 +1,7 @@
 #pragma once
 // Defines `cairn crashtest`, which tests an application by injecting a fault at each of its calls.
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 

@@ -17,7 +17,7 @@
 #include "base/common/return_if_error.h"
 #include "base/system/file.h"
 #include "cli/crashtest/application.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 #include "cli/terminal/command_line.h"
 #include "net/wire/tcp.h"
 #include "storage/files/files.h"
@@ -59,15 +59,16 @@ void ForwardConnection(int accepted, std::uint16_t etcd_port) {
 
 Status ExportEtcdForwarder(const std::string& folder, std::uint16_t etcd_port) {
   std::error_code ignored;
-  const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  const std::string binary = std::filesystem::read_symlink("/proc/self/exe", ignored);
   const std::string path = folder + "/etcd";
   // envtest discards the output of its etcd, so errors go to the command's output.
   const std::string script = fmt::format("#!/bin/sh\nexec {} crashtest {} {} -- \"$@\" 2>>{}\n",
-                                         offline::ShellWord(program), kForwardOption, etcd_port,
-                                         offline::ShellWord(folder + kCommandOutput));
+                                         offline::ShellQuote(binary), kForwardOption, etcd_port,
+                                         offline::ShellQuote(folder + kCommandOutputFile));
   const system::FileError error = system::CreateFile(path, script, 0700);
   ::setenv("TEST_ASSET_ETCD", path.c_str(), 1);
-  return error.number == 0 ? Status::Ok() : storage::SystemError("create", path, error.number);
+  return error.error_number == 0 ? Status::Ok()
+                                 : storage::SystemError("create", path, error.error_number);
 }
 
 Status RunEtcdForwarder(std::uint16_t etcd_port, const std::vector<std::string>& flags,

@@ -15,14 +15,14 @@ using LeaseList = std::vector<api::LeaseState>;
 
 constexpr Micros kOutcomeTimeout = 60 * kSecond;
 /// A client often renews a new lease before it attaches a key, so it gets this long to attach one.
-constexpr Micros kAttachTime = kSecond / 10;
+constexpr Micros kLeaseAttachDelay = kSecond / 10;
 constexpr std::uint32_t kAllPorts = ~0U;
 
-bool IsShortLease(const api::LeaseState& lease) { return lease.seconds <= kLongestAwaitedTtl; }
+bool IsShortLease(const api::LeaseState& lease) { return lease.seconds <= kMaxAwaitedTtlSeconds; }
 
-class Injection {
+class FaultInjection {
  public:
-  Injection(const std::set<api::LeaseId>& setup_leases, RunDriver* driver)
+  FaultInjection(const std::set<api::LeaseId>& setup_leases, RunDriver* driver)
       : setup_leases_(setup_leases),
         driver_(*driver),
         options_(driver->options),
@@ -39,7 +39,7 @@ class Injection {
         // if only the connections are cut.
         run_.set_needs_variant(true);
         LoseReply();
-        return run_.is_variant() ? CutClients("the connections are cut") : CrashNode();
+        return run_.is_variant() ? DisconnectClients("the connections are cut") : CrashNode();
       case Fault::kTimeout:
         plan_.set_times_out(true);
         Release(Interception::HOLD_REPLY);
@@ -55,7 +55,7 @@ class Injection {
         return BreakWatches(fault == Fault::kCompact);
       case Fault::kLateWatch:
         driver_.WaitForApplication(options_.settle / 2);
-        return Note("the delayed watch starts now");
+        return AddNote("the delayed watch starts now");
       case Fault::kOutage:
       case Fault::kFreeze:
         return LoseNode(fault == Fault::kFreeze);
@@ -68,7 +68,7 @@ class Injection {
   }
 
  private:
-  void Note(const std::string& text) { driver_.log.AddNote(text); }
+  void AddNote(const std::string& text) { driver_.log.AddNote(text); }
 
   /// Returns true if any call at or after `index` satisfies the predicate.
   template <typename Predicate>
@@ -89,18 +89,18 @@ class Injection {
   }
 
   void CrashNode() {
-    Note("the node crashes, and restarts");
-    driver_.Try([this] { return driver_.cluster.Crash(); });
+    AddNote("the node crashes, and restarts");
+    driver_.Try([this] { return driver_.cluster.CrashAndRestart(); });
   }
 
-  void CutClients(const char* note) {
-    Note(note);
-    driver_.Try([this] { return driver_.cluster.CutClients(); });
+  void DisconnectClients(const char* note) {
+    AddNote(note);
+    driver_.Try([this] { return driver_.cluster.DisconnectClients(); });
   }
 
   void Revoke(const LeaseList& leases) {
     for (const api::LeaseState& lease : leases) {
-      Note(
+      AddNote(
           fmt::format("the test revokes lease {:x}, instead of waiting up to {} s for it to expire",
                       lease.id, lease.seconds));
       driver_.Try([&] { return driver_.cluster.Revoke(lease.id); });
@@ -123,9 +123,9 @@ class Injection {
       }
       return std::ranges::none_of(*leases, IsShortLease);
     });
-    const LeaseList present = driver_.Leases();  // The application may have revoked some.
-    std::erase_if(*leases, [&present](const api::LeaseState& lease) {
-      return std::ranges::count(present, lease.id, &api::LeaseState::id) == 0;
+    const LeaseList live = driver_.ListLeases();  // The application may have revoked some.
+    std::erase_if(*leases, [&live](const api::LeaseState& lease) {
+      return std::ranges::count(live, lease.id, &api::LeaseState::id) == 0;
     });
   }
 
@@ -136,17 +136,17 @@ class Injection {
     driver_.PollUntil([&] {
       return has_services ? !application.has_running_service() : !application.is_running();
     });
-    CutClients(has_services ? "the services are killed" : "the command is killed");
+    DisconnectClients(has_services ? "the services are killed" : "the command is killed");
     plan_.set_action(Interception::SERVE);
     driver_.Poll();
-    LeaseList leases = driver_.Leases();
+    LeaseList leases = driver_.ListLeases();
     std::erase_if(leases, [this](const auto& lease) { return setup_leases_.contains(lease.id); });
     run_.set_needs_variant(!leases.empty());
     if (!run_.is_variant()) {
       Revoke(std::exchange(leases, {}));
     }
-    Note(leases.empty() ? "the application starts again"
-                        : "the application starts again, while its old leases still exist");
+    AddNote(leases.empty() ? "the application starts again"
+                           : "the application starts again, while its old leases still exist");
     const int restart = run_.calls_size();
     has_services ? application.RestartServices() : driver_.StartCommand();
     if (leases.empty()) {
@@ -169,10 +169,10 @@ class Injection {
 
   void ExpireLeases() {
     const bool is_keep_alive = call_.kind() == crashtest::KEEP_ALIVE;
-    LeaseList leases = driver_.Leases();
+    LeaseList leases = driver_.ListLeases();
     std::erase_if(leases, [&](const api::LeaseState& lease) {
       return is_keep_alive ? lease.id != call_.lease()
-                           : driver_.log.spared_leases.contains(lease.id);
+                           : driver_.log.exempt_leases.contains(lease.id);
     });
     if (leases.empty()) {
       return run_.set_skipped("the lease ended before the call");
@@ -180,7 +180,7 @@ class Injection {
     for (const api::LeaseState& lease : leases) {
       plan_.add_held_leases(lease.id);
     }
-    driver_.Wait(is_keep_alive ? kAttachTime : 0, nullptr);
+    driver_.Wait(is_keep_alive ? kLeaseAttachDelay : 0, nullptr);
     if (!run_.is_variant()) {
       AwaitExpiry(&leases);
     }
@@ -197,13 +197,13 @@ class Injection {
     plan_.set_action(is_keep_alive ? Interception::SERVE : Interception::HOLD);
     driver_.WaitForApplication(options_.settle);
     if (!is_keep_alive) {
-      Note(fmt::format("write {} is released now", call_.number()));
+      AddNote(fmt::format("write {} is released now", call_.number()));
       Release(Interception::SERVE);
     }
   }
 
   void BreakWatches(bool compacts) {
-    Note("all watches break");
+    AddNote("all watches break");
     plan_.set_breaks_watches(true);
     Release(Interception::SERVE);
     driver_.WaitForApplication(options_.settle / 2);
@@ -211,12 +211,12 @@ class Injection {
       return call.kind() == crashtest::WATCH && call.port() != crashtest::NATIVE_PORT;
     });
     driver_.Try([&] { return compacts ? driver_.cluster.Compact(has_etcd_watch) : Status::Ok(); });
-    Note("watches can start again");
+    AddNote("watches can start again");
   }
 
   /// Returns the bits of the call's port and of at most one other port that has a watch. At least
   /// one endpoint stays available.
-  std::uint32_t ChooseLostEndpoints(const char* fate) {
+  std::uint32_t ChooseLostEndpoints(const char* state) {
     const std::uint32_t own = 1U << call_.port();
     const std::uint32_t watched =
         driver_.cluster.watch_ports() & ~own & (kAllPorts << crashtest::ETCD_PORT);
@@ -224,9 +224,9 @@ class Injection {
     const auto number = [](std::uint32_t bit) {
       return std::countr_zero(bit) - crashtest::ETCD_PORT + 1;
     };
-    Note(other == 0 ? fmt::format("endpoint @{} is {}, and the others work", number(own), fate)
-                    : fmt::format("endpoints @{} and @{} are {}, and the third works", number(own),
-                                  number(other), fate));
+    AddNote(other == 0 ? fmt::format("endpoint @{} is {}, and the others work", number(own), state)
+                       : fmt::format("endpoints @{} and @{} are {}, and the third works",
+                                     number(own), number(other), state));
     return own | other;
   }
 
@@ -240,15 +240,15 @@ class Injection {
       plan_.set_action(Interception::SERVE);
     }
     if (!run_.is_failover()) {
-      Note("the node is cut off");
+      AddNote("the node is cut off");
     }
-    driver_.WaitForApplication(options_.outage.value_or(kOutageTime));
+    driver_.WaitForApplication(options_.outage.value_or(kDefaultOutageDuration));
     if (run_.is_failover() && !options_.outage) {
       driver_.PollUntil([this] { return driver_.HasCommandEnded(); });
     }
-    Note(driver_.application.is_running()
-             ? "the cluster is healthy again"
-             : "the command has ended, and only now the cluster heals");
+    AddNote(driver_.application.is_running()
+                ? "the cluster is healthy again"
+                : "the command has ended, and only now the cluster heals");
   }
 
   void DelayWrite(bool is_overtaken) {
@@ -283,7 +283,7 @@ class Injection {
 }  // namespace
 
 void InjectFault(Fault fault, const std::set<api::LeaseId>& setup_leases, RunDriver* driver) {
-  Injection(setup_leases, driver).Inject(fault);
+  FaultInjection(setup_leases, driver).Inject(fault);
 }
 
 }  // namespace cairn::cli

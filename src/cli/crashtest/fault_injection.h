@@ -8,7 +8,7 @@
 namespace cairn::cli {
 
 /// The test waits for a lease with at most this TTL to expire, and revokes a longer one.
-inline constexpr std::uint32_t kLongestAwaitedTtl = 15;
+inline constexpr std::uint32_t kMaxAwaitedTtlSeconds = 15;
 
 /// Injects the fault, and returns once it is over. The caller then resets the interception plan.
 /// Requires: the node holds the call at index `driver->run.point()` as the plan's target.

@@ -11,7 +11,7 @@ namespace cairn::cli {
 
 struct JUnitSuite {
   std::string name;  ///< Distinguishes the reports of different commands.
-  Micros took = 0;
+  Micros duration = 0;
   std::map<Fault, std::string> untried;  ///< Each becomes a skipped case, with its reason.
   std::string error;  ///< A failure of the test as a whole, not of a point; empty if none.
 };

@@ -15,17 +15,17 @@
 
 #include "base/system/progress.h"
 #include "cli/crashtest/crash_report.h"
-#include "cli/locks/end_signal.h"
+#include "cli/locks/interrupt.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
 
-constexpr int kTriesToReachAPoint = 3;
+constexpr int kMaxPointAttempts = 3;
 constexpr useconds_t kWorkerPollInterval = 10'000;
 constexpr char kResultFile[] = "/result";
 
-std::string SequenceOfCalls(const CrashRun& run) {
+std::string CallSequence(const CrashRun& run) {
   std::string sequence;
   for (const CallRecord& call : run.calls()) {
     sequence += MaskLongNumbers(call.name()) + "\n";
@@ -40,17 +40,17 @@ CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_
   for (int tries = 1;; ++tries) {
     CrashRun run = RunWithFault(options, point, is_variant, folder);
     if (point.baseline == nullptr || run.code() != 0 || run.setup_exit_code() != 0 ||
-        run.calls().empty() || Judge(options, run) != Verdict::kNotReached ||
+        run.calls().empty() || JudgeRun(options, run) != Verdict::kNotReached ||
         run.exit_code() != 0 || run.check_exit_code() != 0) {
       return run;
     }
-    sequences.insert(SequenceOfCalls(run));
-    if (tries == kTriesToReachAPoint) {
+    sequences.insert(CallSequence(run));
+    if (tries == kMaxPointAttempts) {
       // If these runs are identical, and lack a write that neither a conflict nor a service's timer
       // explains, files have leaked between runs. The point then fails instead of being skipped.
       const bool may_be_timer =
           !options.services.empty() && std::ranges::any_of(run.calls(), [&point](const auto& call) {
-            return point.Counts(call);
+            return point.Matches(call);
           });
       if (point.kind != crashtest::WRITE || point.baseline->has_failed_write ||
           sequences.size() > 1 || may_be_timer) {
@@ -64,7 +64,7 @@ CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_
 CrashRun TestPoint(const RunOptions& options, const CrashPoint& point, const std::string& folder) {
   CrashRun first = RunToPoint(options, point, /*is_variant=*/false, folder);
   if (!first.needs_variant() || first.code() != 0 ||
-      (first.skipped().empty() && Judge(options, first) != Verdict::kPassed)) {
+      (first.skipped().empty() && JudgeRun(options, first) != Verdict::kPassed)) {
     return first;
   }
   CrashRun variant = RunToPoint(options, point, /*is_variant=*/true, folder);
@@ -74,13 +74,13 @@ CrashRun TestPoint(const RunOptions& options, const CrashPoint& point, const std
 
 }  // namespace
 
-std::string PointRunner::FolderOf(const CrashPoint& point) const {
-  const FaultRow& row = RowOf(point.fault);
+std::string PointRunner::RunFolder(const CrashPoint& point) const {
+  const FaultSpec& spec = GetFaultSpec(point.fault);
   return point.number == 0
              ? root_ + "/no-crash"
              : fmt::format("{}/{}{}-{}", root_,
-                           point.kind == row.kinds.front() ? "" : NameOf(point.kind) + "-",
-                           point.number, row.name);
+                           point.kind == spec.kinds.front() ? "" : CallKindName(point.kind) + "-",
+                           point.number, spec.name);
 }
 
 int PointRunner::StartWorker(const RunOptions& options, const CrashPoint& point) const {
@@ -89,7 +89,7 @@ int PointRunner::StartWorker(const RunOptions& options, const CrashPoint& point)
   if (worker == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() == parent) {
-      const std::string folder = FolderOf(point);
+      const std::string folder = RunFolder(point);
       const std::string result = TestPoint(options, point, folder).SerializeAsString();
       std::ofstream(folder + kResultFile) << result;
     }
@@ -99,7 +99,7 @@ int PointRunner::StartWorker(const RunOptions& options, const CrashPoint& point)
 }
 
 CrashRun PointRunner::TakeResult(const CrashPoint& point) const {
-  const std::string path = FolderOf(point) + kResultFile;
+  const std::string path = RunFolder(point) + kResultFile;
   std::ifstream file(path);
   CrashRun run;
   // A message that is truncated between two fields still parses, but lacks `took`, the last field.
@@ -111,25 +111,26 @@ CrashRun PointRunner::TakeResult(const CrashPoint& point) const {
   return run;
 }
 
-Status PointRunner::Test(const RunOptions& options, const std::vector<CrashPoint>& points,
-                         const TakeRun& take) {
-  system::Progress progress(system::Progress::Terminal());
+Status PointRunner::TestPoints(const RunOptions& options, const std::vector<CrashPoint>& points,
+                               const RunCallback& callback) {
+  system::ProgressLine progress(system::ProgressLine::Terminal());
   std::map<std::size_t, pid_t> workers;  // By the index of the point.
   std::size_t started = 0;
-  std::size_t taken = 0;
+  std::size_t reported = 0;
   Status status;
-  while (status.ok() ? taken < points.size() : !workers.empty()) {
+  while (status.ok() ? reported < points.size() : !workers.empty()) {
     std::erase_if(workers, [](const auto& worker) {
       return ::waitpid(worker.second, nullptr, WNOHANG) != 0;
     });
     const bool was_ok = status.ok();
-    if (const int signal = TakeEnd(); signal != 0) {
-      interruption_ = signal;
+    if (const int signal = TakeInterrupt(); signal != 0) {
+      interrupt_signal_ = signal;
       status = Status::Other("interrupted");
     }
-    for (; status.ok() && taken < started && !workers.contains(taken); ++taken) {
+    for (; status.ok() && reported < started && !workers.contains(reported); ++reported) {
       progress.Erase();
-      status = take(points[taken], TakeResult(points[taken]), FolderOf(points[taken]));
+      status =
+          callback(points[reported], TakeResult(points[reported]), RunFolder(points[reported]));
     }
     while (status.ok() && started < points.size() && workers.size() < jobs_) {
       if (const pid_t worker = StartWorker(options, points[started]); worker > 0) {
@@ -144,13 +145,13 @@ Status PointRunner::Test(const RunOptions& options, const std::vector<CrashPoint
     progress.Show(0, 0, [&] {
       return points.front().number == 0
                  ? std::string("running the command without a fault ...")
-                 : fmt::format("crash point {} of {} ...", std::min(taken + 1, points.size()),
+                 : fmt::format("crash point {} of {} ...", std::min(reported + 1, points.size()),
                                points.size());
     });
     ::usleep(kWorkerPollInterval);
   }
-  for (std::error_code ignored; taken < started; ++taken) {
-    std::filesystem::remove_all(FolderOf(points[taken]), ignored);
+  for (std::error_code ignored; reported < started; ++reported) {
+    std::filesystem::remove_all(RunFolder(points[reported]), ignored);
   }
   return status;
 }

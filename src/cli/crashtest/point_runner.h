@@ -14,7 +14,7 @@ namespace cairn::cli {
 class PointRunner {
  public:
   /// Receives the run that determines a point's result, and its folder. An error stops the test.
-  using TakeRun = std::function<Status(const CrashPoint&, CrashRun, const std::string& folder)>;
+  using RunCallback = std::function<Status(const CrashPoint&, CrashRun, const std::string& folder)>;
 
   /// Creates each run's folder in `root`, and runs up to `jobs` points at once.
   /// Requires: CatchInterrupts has been called, and the process has a single thread.
@@ -22,20 +22,20 @@ class PointRunner {
 
   /// Calls `callback` in the order of the points. Leaves no process behind, and deletes the folders
   /// that `callback` has not seen.
-  Status Test(const RunOptions& options, const std::vector<CrashPoint>& points,
-              const TakeRun& take);
+  Status TestPoints(const RunOptions& options, const std::vector<CrashPoint>& points,
+                    const RunCallback& callback);
   /// Returns the signal that interrupted the test, or 0.
-  [[nodiscard]] int interruption() const { return interruption_; }
+  [[nodiscard]] int interrupt_signal() const { return interrupt_signal_; }
 
  private:
-  [[nodiscard]] std::string FolderOf(const CrashPoint& point) const;
+  [[nodiscard]] std::string RunFolder(const CrashPoint& point) const;
   /// Returns the process id, or -1.
   [[nodiscard]] int StartWorker(const RunOptions& options, const CrashPoint& point) const;
   [[nodiscard]] CrashRun TakeResult(const CrashPoint& point) const;
 
   const std::string root_;
   const std::size_t jobs_;
-  int interruption_ = 0;
+  int interrupt_signal_ = 0;
 };
 
 }  // namespace cairn::cli

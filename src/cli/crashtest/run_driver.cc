@@ -22,8 +22,8 @@ constexpr Micros kMarkTimeout = 600 * kSecond;
 /// Names the run's folder. A mark is a file there, which the run deletes once it is recorded.
 constexpr char kMarksVariable[] = "CAIRN_CRASHTEST_MARKS";
 
-std::string MarkFile(const std::string& folder, bool begins) {
-  return folder + (begins ? "/begin" : "/end");
+std::string MarkFile(const std::string& folder, bool is_begin) {
+  return folder + (is_begin ? "/begin" : "/end");
 }
 
 bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
@@ -50,10 +50,10 @@ void RunDriver::Poll() {
   Try([this] { return cluster.Poll(); });
 }
 
-std::vector<api::LeaseState> RunDriver::Leases() {
+std::vector<api::LeaseState> RunDriver::ListLeases() {
   std::vector<api::LeaseState> leases;
   Try([&] {
-    auto listed = cluster.Leases();
+    auto listed = cluster.ListLeases();
     leases = listed.ok() ? listed.value() : leases;
     return listed.status();
   });
@@ -62,9 +62,9 @@ std::vector<api::LeaseState> RunDriver::Leases() {
 
 void RunDriver::StartCommand() {
   ::unlink(MarkFile(folder_, false).c_str());  // A killed command may have left it.
-  has_end_ = false;
+  has_end_mark_ = false;
   Try([this] {
-    return application.Start(options.command, kCommandOutput,
+    return application.Start(options.command, kCommandOutputFile,
                              system::MonotonicNow() + options.timeout);
   });
 }
@@ -79,14 +79,14 @@ int RunDriver::RunShell(const std::string& command, const char* output, Micros d
 }
 
 void RunDriver::Tick() {
-  const bool has_begin = IsPresent(MarkFile(folder_, true));
-  has_end_ = IsPresent(MarkFile(folder_, false));
+  const bool has_begin_mark = IsPresent(MarkFile(folder_, true));
+  has_end_mark_ = IsPresent(MarkFile(folder_, false));
   Poll();  // Logs all calls that were made before these marks.
-  if (has_end_ && !is_injecting) {
-    TakeMark(false);
+  if (has_end_mark_ && !is_injecting) {
+    HandleMark(false);
   }
-  if (has_begin) {
-    TakeMark(true);
+  if (has_begin_mark) {
+    HandleMark(true);
   }
   if (const Status polled = application.Poll(); !polled.ok()) {
     status_ = polled;
@@ -106,13 +106,13 @@ void RunDriver::Tick() {
   }
 }
 
-void RunDriver::TakeMark(bool begins) {
-  if (log.is_open) {
-    run.set_has_misplaced_mark(run.has_misplaced_mark() || begins == (log.mark() != 0));
-    run.set_marks(run.marks() + (begins ? 1 : 0));
-    log.SetMark(begins ? run.marks() : 0);
+void RunDriver::HandleMark(bool is_begin) {
+  if (log.is_recording) {
+    run.set_has_misplaced_mark(run.has_misplaced_mark() || is_begin == (log.mark() != 0));
+    run.set_marks(run.marks() + (is_begin ? 1 : 0));
+    log.SetMark(is_begin ? run.marks() : 0);
   }
-  ::unlink(MarkFile(folder_, begins).c_str());
+  ::unlink(MarkFile(folder_, is_begin).c_str());
 }
 
 void RunDriver::PollUntil(const Condition& is_done) {
@@ -130,9 +130,9 @@ void RunDriver::PollUntil(const Condition& is_done) {
 }
 
 void RunDriver::Wait(Micros time, const Condition& is_done) {
-  const Micros until = system::MonotonicNow() + time;
+  const Micros deadline = system::MonotonicNow() + time;
   application.SuspendDeadline();
-  PollUntil([&] { return system::MonotonicNow() >= until || (is_done && is_done()); });
+  PollUntil([&] { return system::MonotonicNow() >= deadline || (is_done && is_done()); });
   application.ResumeDeadline();
 }
 
@@ -141,17 +141,17 @@ void RunDriver::WaitForApplication(Micros time, const Condition& is_done) {
        [&] { return (is_done && is_done()) || (options.services.empty() && HasCommandEnded()); });
 }
 
-Status SendMark(bool begins) {
+Status SendMark(bool is_begin) {
   const char* const folder = std::getenv(kMarksVariable);
   if (folder == nullptr || !IsPresent(folder)) {
     return Status::Ok();
   }
-  const std::string mark = MarkFile(folder, begins);
-  if (!OpenDevLog(mark).valid()) {
+  const std::string mark = MarkFile(folder, is_begin);
+  if (!OpenLogForAppend(mark).valid()) {
     return storage::SystemError("create", mark, errno);
   }
-  for (const Micros until = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {
-    if (system::MonotonicNow() >= until) {
+  for (const Micros deadline = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {
+    if (system::MonotonicNow() >= deadline) {
       return Status::Unavailable("no crash test is running in " + text::Quote(folder, PATH_MAX) +
                                  "; unset " + kMarksVariable);
     }

@@ -23,7 +23,7 @@ class RunDriver {
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
   /// Sends the interception plan to the node, and logs the calls that the node reports.
   void Poll();
-  [[nodiscard]] std::vector<api::LeaseState> Leases();
+  [[nodiscard]] std::vector<api::LeaseState> ListLeases();
   void StartCommand();
 
   /// Polls until `is_done`. The command's timeout keeps running.
@@ -33,7 +33,7 @@ class RunDriver {
   /// Like Wait, but without services it also returns once HasCommandEnded is true.
   void WaitForApplication(Micros time, const Condition& is_done = nullptr);
   /// Returns true if the command has exited, or is blocked in --end.
-  [[nodiscard]] bool HasCommandEnded() const { return !application.is_running() || has_end_; }
+  [[nodiscard]] bool HasCommandEnded() const { return !application.is_running() || has_end_mark_; }
   /// Runs the set-up or the check, and returns its exit code, or 0 if `command` is empty.
   [[nodiscard]] int RunShell(const std::string& command, const char* output, Micros deadline);
   [[nodiscard]] const Status& status() const { return status_; }
@@ -48,15 +48,15 @@ class RunDriver {
 
  private:
   void Tick();
-  void TakeMark(bool begins);
+  void HandleMark(bool is_begin);
 
   const std::string folder_;
-  bool has_end_ = false;
+  bool has_end_mark_ = false;
   Status status_;
 };
 
 /// Implements --begin and --end. Blocks until the running test has recorded the mark, and for --end
 /// until the fault is over. Does nothing outside a crash test.
-[[nodiscard]] Status SendMark(bool begins);
+[[nodiscard]] Status SendMark(bool is_begin);
 
 }  // namespace cairn::cli

@@ -24,8 +24,9 @@ struct RunOptions {
   std::optional<Micros> outage;
 };
 
-inline constexpr Micros kOutageTime = 6 * kSecond;  ///< etcdctl and cairn give up after 5 s.
+inline constexpr Micros kDefaultOutageDuration =
+    6 * kSecond;  ///< etcdctl and cairn give up after 5 s.
 /// How long a service may take to exit in a run without a fault; Kubernetes' default for a pod.
-inline constexpr Micros kServiceStopTime = 30 * kSecond;
+inline constexpr Micros kServiceStopTimeout = 30 * kSecond;
 
 }  // namespace cairn::cli

@@ -15,18 +15,18 @@
 #include "cli/dev/dev_file.h"
 #include "cli/server/server.h"
 #include "client/admin.h"
-#include "client/link/acquaintance.h"
+#include "client/link/cluster_pin.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr NodeId kTestNode = 1;
 constexpr Micros kTestNodeTimeout = 60 * kSecond;
-constexpr int kPortsForTheApplication = 8;
+constexpr int kApplicationPortCount = 8;
 
 Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint16_t etcd_port,
-                                             HeldPorts* ports) {
-  if (!ports->Hold(etcd_port)) {
+                                             ReservedPorts* ports) {
+  if (!ports->Reserve(etcd_port)) {
     return Status::Usage(fmt::format(
         "port {} is in use; stop the process that listens there, or choose another --etcd-port",
         etcd_port));
@@ -36,7 +36,7 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   file.name = "cairn";
   file.allow_faults = true;
   file.insecure = true;  // The application may switch users, and the data is disposable.
-  config::NodeAddress& node = file.nodes.emplace_back(PlannedNode(kTestNode));
+  config::NodeAddress& node = file.nodes.emplace_back(DefaultNodeAddress(kTestNode));
   CAIRN_RETURN_IF_ERROR(ChooseFreePorts(&node, ports));
   node.etcd_port = etcd_port != 0 ? etcd_port : node.etcd_port;
   CAIRN_RETURN_IF_ERROR(RewriteDevFile(file, ""));
@@ -44,8 +44,8 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
 }
 
 /// Points the command's clients to this cluster, and unsets credentials meant for another cluster.
-void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::uint16_t>& more_ports,
-                       bool has_fixed_port) {
+void ExportTestCluster(const config::Cluster& cluster,
+                       const std::vector<std::uint16_t>& extra_etcd_ports, bool has_fixed_port) {
   for (const char* name :
        {"CAIRN_KEY", "CAIRN_CLUSTER_KEY", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY",
         "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_DISCOVERY_SRV", "ETCDCTL_ENDPOINTS"}) {
@@ -57,7 +57,7 @@ void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::ui
   ::setenv("CAIRN_HTTP_URL", (host + std::to_string(node.http_port)).c_str(), 1);
   std::string urls = host + std::to_string(node.etcd_port);
   std::string addresses = fmt::format("{}:{}", node.host, node.etcd_port);
-  for (const std::uint16_t port : more_ports) {
+  for (const std::uint16_t port : extra_etcd_ports) {
     urls += "," + host + std::to_string(port);
     addresses += fmt::format(",{}:{}", node.host, port);
   }
@@ -67,7 +67,7 @@ void ExportTestCluster(const config::Cluster& cluster, const std::vector<std::ui
   }
 }
 
-Status StatusOfAction(const client::OperationResult& result) {
+Status ActionStatus(const client::OperationResult& result) {
   return result.ok() ? Status::Ok() : Status::Other("the cluster failed: " + result.message);
 }
 
@@ -75,8 +75,8 @@ Status StatusOfAction(const client::OperationResult& result) {
 
 TestCluster::~TestCluster() {
   if (client_) {
-    nodes_->Stop();
-    client::Acquaintance(client_->cluster(), system::StateDirectory("clusters")).Forget();
+    nodes_->StopAll();
+    client::ClusterPin(client_->cluster(), system::StateDirectory("clusters")).RemoveAll();
   }
 }
 
@@ -84,23 +84,24 @@ Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port, in
   const Result<config::Cluster> file =
       WriteTestClusterFile(folder + "/cluster.toml", etcd_port, &ports_);
   CAIRN_RETURN_IF_ERROR(file.status());
-  std::vector<std::uint16_t> more_ports;
-  for (int i = 1; i < kPortsForTheApplication + endpoints; ++i) {
-    const Result<std::uint16_t> port = ports_.Choose();
+  std::vector<std::uint16_t> extra_etcd_ports;
+  for (int i = 1; i < kApplicationPortCount + endpoints; ++i) {
+    const Result<std::uint16_t> port = ports_.ReserveAny();
     CAIRN_RETURN_IF_ERROR(port.status());
-    if (i <= kPortsForTheApplication) {
+    if (i <= kApplicationPortCount) {
       ::setenv(fmt::format("CAIRN_PORT_{}", i).c_str(), std::to_string(port.value()).c_str(), 1);
     } else {
-      more_ports.push_back(port.value());
+      extra_etcd_ports.push_back(port.value());
     }
   }
-  ExportTestCluster(file.value(), more_ports, etcd_port != 0);
+  ExportTestCluster(file.value(), extra_etcd_ports, etcd_port != 0);
   CAIRN_RETURN_IF_ERROR(
-      ExportEtcdForwarder(folder, more_ports.empty() ? file->nodes.front().etcd_port : 0));
+      ExportEtcdForwarder(folder, extra_etcd_ports.empty() ? file->nodes.front().etcd_port : 0));
   node_log_.open(folder + "/node.log");
-  nodes_.emplace(file->path,
-                 std::vector{fmt::format("{}={}", kCrashTestNode, fmt::join(more_ports, " "))},
-                 [this](NodeId, const std::string& line) { WriteToNodeLog(line); });
+  nodes_.emplace(
+      file->path,
+      std::vector{fmt::format("{}={}", kCrashTestNodeVariable, fmt::join(extra_etcd_ports, " "))},
+      [this](NodeId, const std::string& line) { WriteToNodeLog(line); });
   client_.emplace(file.value(), client::Options{.timeout = kTestNodeTimeout},
                   client::RealEnvironment(file.value()));
   return StartNode();
@@ -113,13 +114,15 @@ void TestCluster::WriteToNodeLog(const std::string& line) {
 
 Status TestCluster::StartNode() {
   CAIRN_RETURN_IF_ERROR(nodes_->Start(kTestNode));
-  const auto node_runs = [this] { return CheckNodeRuns(); };
-  CAIRN_RETURN_IF_ERROR(Await(&*client_, {.signs = true}, kTestNodeTimeout, node_runs).status);
+  const auto check_alive = [this] { return CheckNodeAlive(); };
+  CAIRN_RETURN_IF_ERROR(
+      WaitForConditions(&*client_, {.has_cluster_key = true}, kTestNodeTimeout, check_alive)
+          .status);
   return Poll();
 }
 
-Status TestCluster::CheckNodeRuns() {
-  const std::map<NodeId, std::string> ended = nodes_->Ended();
+Status TestCluster::CheckNodeAlive() {
+  const std::map<NodeId, std::string> ended = nodes_->ExitedNodes();
   return ended.empty() ? Status::Ok()
                        : Status::Other("the node ended unexpectedly, after logging: " +
                                        ended.begin()->second);
@@ -140,39 +143,39 @@ Status TestCluster::Poll() {
       for (CallRecord& record : *calls.mutable_records()) {
         const CallRecord* const added = log_->Add(std::move(record));
         if (added != nullptr && added->number() != 0) {
-          WriteToNodeLog(fmt::format("client {} {}: {}", NameOf(added->kind()), added->number(),
-                                     added->name()));
+          WriteToNodeLog(fmt::format("client {} {}: {}", CallKindName(added->kind()),
+                                     added->number(), added->name()));
         }
       }
       if (!calls.has_more()) {
         return Status::Ok();
       }
-    } else if (Status runs = CheckNodeRuns(); !runs.ok()) {
-      return runs;
+    } else if (Status alive = CheckNodeAlive(); !alive.ok()) {
+      return alive;
     } else if (system::MonotonicNow() >= deadline) {
       return Status::Other("the node does not answer: " + reply.status().message());
     }
   }
 }
 
-Status TestCluster::Crash() {
-  nodes_->End(kTestNode, SIGKILL);
+Status TestCluster::CrashAndRestart() {
+  nodes_->StopIfRunning(kTestNode, SIGKILL);
   const std::string prefix = plan.prefix();
   plan.Clear();
   plan.set_prefix(prefix);
-  log_->NoteRestart();
+  log_->OnNodeRestart();
   return StartNode();
 }
 
-Status TestCluster::CutClients() {
+Status TestCluster::DisconnectClients() {
   const api::FaultCall cut{.kind = api::FaultCall::Kind::kCutClients};
-  return client::Command(*client_, kTestNode, cut).status();
+  return client::SendAdminCall(*client_, kTestNode, cut).status();
 }
 
-Result<std::vector<api::LeaseState>> TestCluster::Leases() {
+Result<std::vector<api::LeaseState>> TestCluster::ListLeases() {
   const client::OperationResult listed = client_->AskLease({});
   if (!listed.ok()) {
-    return StatusOfAction(listed);
+    return ActionStatus(listed);
   }
   return api::DecodeLeases(listed.value);
 }
@@ -180,7 +183,7 @@ Result<std::vector<api::LeaseState>> TestCluster::Leases() {
 Status TestCluster::Revoke(api::LeaseId lease) {
   const client::OperationResult revoked =
       client_->Do({Op::kRevoke, {}, api::EncodeRevoke({lease})});
-  return revoked.code == Code::kNoLease ? Status::Ok() : StatusOfAction(revoked);
+  return revoked.code == Code::kNoLease ? Status::Ok() : ActionStatus(revoked);
 }
 
 Status TestCluster::Compact(bool has_etcd_watch) {
@@ -198,7 +201,7 @@ Status TestCluster::Compact(bool has_etcd_watch) {
   log_->AddNote(fmt::format("the test {}compacts the history to revision {}",
                             has_etcd_watch ? "adds two revisions, and " : "", revision));
   // The command itself may have compacted further.
-  return result.code == Code::kCompacted ? Status::Ok() : StatusOfAction(result);
+  return result.code == Code::kCompacted ? Status::Ok() : ActionStatus(result);
 }
 
 Status TestCluster::ApplyLate(const CallRecord& call) {
@@ -209,7 +212,7 @@ Status TestCluster::ApplyLate(const CallRecord& call) {
       "write {} arrives late: {}", call.number(),
       result.ok() ? fmt::format("applied at revision {}", result.revision) : result.message));
   const bool is_decided = result.code != Code::kUnavailable && result.code != Code::kUnknownOutcome;
-  return is_decided ? Status::Ok() : StatusOfAction(result);
+  return is_decided ? Status::Ok() : ActionStatus(result);
 }
 
 }  // namespace cairn::cli

@@ -11,7 +11,7 @@
 
 #include "cli/crashtest/call_log.h"
 #include "cli/dev/dev_nodes.h"
-#include "cli/dev/held_ports.h"
+#include "cli/dev/reserved_ports.h"
 #include "client/client.h"
 
 namespace cairn::cli {
@@ -30,9 +30,9 @@ class TestCluster {
   Status Poll();
 
   /// Kills the node, restarts it without any interception, and waits until it serves.
-  Status Crash();
-  Status CutClients();
-  [[nodiscard]] Result<std::vector<api::LeaseState>> Leases();
+  Status CrashAndRestart();
+  Status DisconnectClients();
+  [[nodiscard]] Result<std::vector<api::LeaseState>> ListLeases();
   Status Revoke(api::LeaseId lease);
   /// Compacts the history so that no watch can resume from any existing revision.
   Status Compact(bool has_etcd_watch);
@@ -46,11 +46,11 @@ class TestCluster {
 
  private:
   Status StartNode();
-  Status CheckNodeRuns();
+  Status CheckNodeAlive();
   void WriteToNodeLog(const std::string& line);
 
   CallLog* const log_;
-  HeldPorts ports_;
+  ReservedPorts ports_;
   std::mutex node_log_mutex_;
   std::ofstream node_log_;
   std::optional<DevNodes> nodes_;

@@ -90,12 +90,12 @@ bool ExportReader::IsKeyMap(const text::Json& json) {
   });
 }
 
-Status ExportReader::ListKeyMap(text::Json* json) {
+Status ExportReader::KeyMapToList(text::Json* json) {
   text::Json list = text::Json::array();
   for (auto& [key, value] : json->get_ref<text::Json::object_t&>()) {
     if (value.is_number_integer() || value.is_boolean()) {
       value = {{"base64", text::Base64(text::Dump(value))}};  // 8080 is never decoded.
-    } else if (!text::BytesOf(value)) {
+    } else if (!text::BytesFromJson(value)) {
       return Status::Usage("the value of " + text::Quote(key) +
                            " is not text, a whole number, true or false; write it in quotes");
     }
@@ -120,46 +120,48 @@ Status ExportReader::Unwrap(text::Json* json) {
   }
   is_in_list_ = json->is_array();
   const bool is_consul = is_in_list_ && std::any_of(json->begin(), json->end(), IsConsulEntry);
-  list_form_ = is_etcd ? ValueForm::kEtcd : is_consul ? ValueForm::kBase64 : ValueForm::kUnknown;
+  list_encoding_ = is_etcd     ? ValueEncoding::kEtcd
+                   : is_consul ? ValueEncoding::kBase64
+                               : ValueEncoding::kUnknown;
   return Status::Ok();
 }
 
-ValueForm ExportReader::FormOf(const text::Json& entry) {
+ValueEncoding ExportReader::DetectEncoding(const text::Json& entry) {
   const bool has_revisions = entry.contains("mod_revision") || entry.contains("create_revision");
   const bool has_etcd_types = has_revisions && (JsonField(entry, "lease").is_number() ||
                                                 JsonField(entry, "mod_revision").is_string());
-  SharedForm& shared = has_revisions ? revisions_ : pairs_;
-  if (list_form_ == ValueForm::kEtcd) {
-    return list_form_;
+  InferredEncoding& inferred = has_revisions ? revisions_ : pairs_;
+  if (list_encoding_ == ValueEncoding::kEtcd) {
+    return list_encoding_;
   }
   if (is_in_export_ || entry.contains("slot") ||
       (has_revisions && entry.contains("lease") && !has_etcd_types)) {
-    return ValueForm::kText;
+    return ValueEncoding::kText;
   }
   if (has_etcd_types) {
-    return shared.form = ValueForm::kEtcd;
+    return inferred.encoding = ValueEncoding::kEtcd;
   }
-  if (list_form_ == ValueForm::kBase64 || IsConsulEntry(entry)) {
-    pairs_.form = is_in_list_ ? pairs_.form : ValueForm::kBase64;
-    return option_ == ValueForm::kText ? option_ : ValueForm::kBase64;
+  if (list_encoding_ == ValueEncoding::kBase64 || IsConsulEntry(entry)) {
+    pairs_.encoding = is_in_list_ ? pairs_.encoding : ValueEncoding::kBase64;
+    return option_ == ValueEncoding::kText ? option_ : ValueEncoding::kBase64;
   }
-  if (option_ != ValueForm::kUnknown) {
-    return has_revisions && option_ == ValueForm::kBase64 ? ValueForm::kEtcd : option_;
+  if (option_ != ValueEncoding::kUnknown) {
+    return has_revisions && option_ == ValueEncoding::kBase64 ? ValueEncoding::kEtcd : option_;
   }
-  if (shared.form == ValueForm::kUnknown) {
+  if (inferred.encoding == ValueEncoding::kUnknown) {
     const text::Json& value = JsonField(entry, "value");
     if (has_revisions && value.is_null()) {
-      shared.form = ValueForm::kEtcd;  // An export never omits a value.
+      inferred.encoding = ValueEncoding::kEtcd;  // An export never omits a value.
     } else {
-      shared.is_ambiguous =
+      inferred.is_ambiguous =
           (value.is_null() || MayBeBase64(value)) && (!has_revisions || IsBase64(entry.at("key")));
-      shared.form = shared.is_ambiguous ? ValueForm::kUnknown : ValueForm::kText;
+      inferred.encoding = inferred.is_ambiguous ? ValueEncoding::kUnknown : ValueEncoding::kText;
     }
   }
-  return shared.form;
+  return inferred.encoding;
 }
 
-const char* ExportReader::refusal() const {
+const char* ExportReader::rejection() const {
   return pairs_.is_ambiguous || revisions_.is_ambiguous ? kAmbiguousEntries
          : has_etcd_keys_ && !has_etcd_values_          ? kNoEtcdValues
          : has_consul_flags_                            ? kConsulFlags
@@ -185,27 +187,28 @@ Status ExportReader::RewriteAsPut(text::Json* entry) {
   if (entry->contains("more")) {
     return Status::Usage(kTruncatedList);
   }
-  const ValueForm form = FormOf(*entry);
+  const ValueEncoding encoding = DetectEncoding(*entry);
   const bool is_consul = IsConsulEntry(*entry) && !is_in_export_;
   CAIRN_RETURN_IF_ERROR(is_consul ? DropConsulFields(entry) : Status::Ok());
   const bool has_value = !JsonField(*entry, "value").is_null();
   // Other entries without a value may come from a read with --keys-only, and must not be emptied.
   const bool is_folder =
       !has_value && entry->size() == 1 + entry->count("value") &&
-      (is_in_list_ || form == ValueForm::kBase64 || option_ != ValueForm::kUnknown) &&
-      text::BytesOf(entry->at("key")).value_or("").ends_with('/');
-  if (!has_value && (is_consul || is_folder || form == ValueForm::kEtcd)) {
+      (is_in_list_ || encoding == ValueEncoding::kBase64 || option_ != ValueEncoding::kUnknown) &&
+      text::BytesFromJson(entry->at("key")).value_or("").ends_with('/');
+  if (!has_value && (is_consul || is_folder || encoding == ValueEncoding::kEtcd)) {
     (*entry)["value"] = "";
   }
-  if (form == ValueForm::kEtcd) {
+  if (encoding == ValueEncoding::kEtcd) {
     has_etcd_keys_ = true;
     has_etcd_values_ = has_etcd_values_ || has_value;
     text::Json lease = LeaseFromEtcd(JsonField(*entry, "lease"));
     (*entry)["lease"] = std::move(lease);
   }
   for (const auto& [name, is_encoded] :
-       {std::pair("key", form == ValueForm::kEtcd),
-        std::pair("value", form == ValueForm::kEtcd || form == ValueForm::kBase64)}) {
+       {std::pair("key", encoding == ValueEncoding::kEtcd),
+        std::pair("value",
+                  encoding == ValueEncoding::kEtcd || encoding == ValueEncoding::kBase64)}) {
     if (is_encoded && JsonField(*entry, name).is_string()) {
       if (!IsBase64(entry->at(name))) {
         return Status::Usage(std::string("the ") + name +
@@ -224,7 +227,7 @@ Status ExportReader::RewriteAsPut(text::Json* entry) {
   return Status::Ok();
 }
 
-Status ExportReader::TakeExportFrame(const text::Json& line) {
+Status ExportReader::HandleExportMetadata(const text::Json& line) {
   if (line.contains("cairn")) {
     Status status =
         line.at("cairn") == 1
@@ -243,7 +246,7 @@ Status ExportReader::TakeExportFrame(const text::Json& line) {
                      "; export it again, or leave out the first and the last line to load a "
                      "part");
   }
-  const auto id = json::ParseLease(text::BytesOf(line.at("lease")).value_or(""));
+  const auto id = json::ParseLeaseId(text::BytesFromJson(line.at("lease")).value_or(""));
   const text::Json& ttl = line.at("ttl");
   if (!id || !ttl.is_number_unsigned() || ttl < api::kMinLeaseSeconds ||
       ttl > api::kMaxLeaseSeconds) {
@@ -261,7 +264,7 @@ Result<ExportReader::Kind> ExportReader::Translate(text::Json* line) {
   }
   if (line->contains("cairn") || (line->size() == 1 && line->contains("end")) ||
       (line->size() == 2 && line->contains("lease") && line->contains("ttl"))) {
-    const Status status = TakeExportFrame(*line);
+    const Status status = HandleExportMetadata(*line);
     return status.ok() ? Result<Kind>(Kind::kSkipped) : status;
   }
   return Kind::kOther;

@@ -17,7 +17,7 @@
 namespace cairn::cli {
 
 /// kBase64 means base64 values, as in Consul. kEtcd means base64 keys and values.
-enum class ValueForm : std::uint8_t { kUnknown, kText, kBase64, kEtcd };
+enum class ValueEncoding : std::uint8_t { kUnknown, kText, kBase64, kEtcd };
 
 class ExportReader {
  public:
@@ -28,12 +28,12 @@ class ExportReader {
   };
 
   /// `option` is the value of --values.
-  explicit ExportReader(ValueForm option = ValueForm::kUnknown) : option_(option) {}
+  explicit ExportReader(ValueEncoding option = ValueEncoding::kUnknown) : option_(option) {}
 
   /// Returns true for an object of keys and values that has no field of an operation or an error.
   [[nodiscard]] static bool IsKeyMap(const text::Json& json);
   /// Replaces such an object by a list of entries. Returns kUsage for an unsupported value.
-  [[nodiscard]] Status ListKeyMap(text::Json* json);
+  [[nodiscard]] Status KeyMapToList(text::Json* json);
   /// Replaces an etcd response by the list of its entries, and leaves other JSON unchanged. Call
   /// this for each JSON value before Translate. Returns kUsage if the response is incomplete.
   [[nodiscard]] Status Unwrap(text::Json* json);
@@ -42,7 +42,7 @@ class ExportReader {
   /// Returns kUsage if an export has begun and its last line is missing.
   [[nodiscard]] Status CheckComplete() const;
   /// Returns why the entries must not be stored, or null. A later entry may resolve an ambiguity.
-  [[nodiscard]] const char* refusal() const;
+  [[nodiscard]] const char* rejection() const;
   /// Returns the TTL of an exported lease and the id to use in this cluster, which the caller may
   /// replace. Returns null if the export does not list the lease.
   [[nodiscard]] api::LeaseGrant* FindLease(api::LeaseId exported);
@@ -50,21 +50,21 @@ class ExportReader {
 
  private:
   /// The encoding of the entries that have no field to identify their format.
-  struct SharedForm {
-    ValueForm form = ValueForm::kUnknown;
+  struct InferredEncoding {
+    ValueEncoding encoding = ValueEncoding::kUnknown;
     bool is_ambiguous = false;
   };
 
-  ValueForm FormOf(const text::Json& entry);
+  ValueEncoding DetectEncoding(const text::Json& entry);
   Status DropConsulFields(text::Json* entry);
   Status RewriteAsPut(text::Json* entry);
-  Status TakeExportFrame(const text::Json& line);
+  Status HandleExportMetadata(const text::Json& line);
 
-  ValueForm option_;
+  ValueEncoding option_;
   bool is_in_list_ = false;
-  ValueForm list_form_ = ValueForm::kUnknown;
-  SharedForm pairs_;      // Text, or Consul's entries without "flags".
-  SharedForm revisions_;  // An export's entries without "lease", or etcd's entries.
+  ValueEncoding list_encoding_ = ValueEncoding::kUnknown;
+  InferredEncoding pairs_;      // Text, or Consul's entries without "flags".
+  InferredEncoding revisions_;  // An export's entries without "lease", or etcd's entries.
   bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
   bool has_consul_flags_ = false;

@@ -9,7 +9,7 @@
 //   get a
 //
 // Lines may be indented, and lines that begin with # are ignored. Invalid input yields kUsage, with
-// a message in the format of base/text/mistake.h.
+// a message in the format of base/text/input_error.h.
 
 #include <string_view>
 

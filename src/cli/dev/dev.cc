@@ -18,49 +18,49 @@
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/admin/wait_conditions.h"
+#include "cli/command.h"
 #include "cli/dev/background.h"
+#include "cli/dev/dev_control.h"
 #include "cli/dev/dev_file.h"
 #include "cli/dev/dev_members.h"
 #include "cli/dev/dev_nodes.h"
-#include "cli/dev/dev_orders.h"
-#include "cli/dev/dev_page.h"
-#include "cli/dev/dev_site.h"
+#include "cli/dev/dev_page_server.h"
+#include "cli/dev/dev_setup.h"
 #include "cli/render/colours.h"
 #include "cli/server/log.h"
 #include "cli/server/server.h"
 #include "cli/shell/shell.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
-#include "cli/verb.h"
 
 namespace cairn::cli {
 namespace {
 
 /// Shares one terminal between the nodes' output and the prompt.
-class Screen {
+class DevScreen {
  public:
   /// If `log` is valid, it receives a copy of the nodes' output.
-  Screen(const std::vector<std::string>& commands, storage::FileDescriptor log, bool verbose)
+  DevScreen(const std::vector<std::string>& commands, storage::FileDescriptor log, bool verbose)
       : editor_("cairn> ", commands),
         log_(std::move(log)),
         coloured_(::isatty(STDOUT_FILENO) == 1),
         is_brief_(coloured_ && !verbose) {}
 
   void Print(const std::string& text) {
-    editor_.Beside([&] { std::cout << text << std::flush; });
+    editor_.PrintAbovePrompt([&] { std::cout << text << std::flush; });
   }
-  void PrintLine(NodeId node, std::string line) {
+  void PrintNodeLine(NodeId node, std::string line) {
     const system::Emphasis emphasis = TakeEmphasis(&line);
     // Log lines already name their node, but console output does not.
     const std::string name = "node " + std::to_string(node);
-    const std::string words = NodeOfLogLine(line) == node ? line : name + " " + line;
-    if (const std::string copy = words + "\n";
+    const std::string labelled = NodeOfLogLine(line) == node ? line : name + " " + line;
+    if (const std::string copy = labelled + "\n";
         log_.valid() && IsShown(emphasis, /*is_brief=*/false)) {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
     if (IsShown(emphasis, is_brief_)) {
-      const std::string style = std::string(ColourOf(node)).append(EscapeOf(emphasis));
-      Print(coloured_ ? style + words + std::string(kNoColour) + "\n" : words + "\n");
+      const std::string style = std::string(ColourOf(node)).append(EmphasisEscape(emphasis));
+      Print(coloured_ ? style + labelled + std::string(kNoColour) + "\n" : labelled + "\n");
     }
   }
   [[nodiscard]] bool is_brief() const { return is_brief_; }
@@ -77,13 +77,13 @@ class Screen {
 /// because all the nodes that the old client knew may be gone.
 class DevConsole {
  public:
-  DevConsole(std::string cluster_file, Screen* screen)
+  DevConsole(std::string cluster_file, DevScreen* screen)
       : cluster_file_(std::move(cluster_file)), screen_(screen) {}
 
-  Status Open() {
+  Status OpenIfChanged() {
     std::error_code error;
-    const auto written = std::filesystem::last_write_time(cluster_file_, error);
-    if (shell_ && written == written_) {
+    const auto modified_time = std::filesystem::last_write_time(cluster_file_, error);
+    if (shell_ && modified_time == modified_time_) {
       return Status::Ok();
     }
     GlobalOptions global;
@@ -91,7 +91,7 @@ class DevConsole {
     Result<std::unique_ptr<client::Client>> opened =
         OpenClient({&global, nullptr, RealStreams()}, 0);
     CAIRN_RETURN_IF_ERROR(opened.status());
-    written_ = written;
+    modified_time_ = modified_time;
     client_ = std::move(opened).value();
     const auto print = [screen = screen_](const std::string& text) { screen->Print(text); };
     shell_.emplace(client_.get(), false, print, print, ::isatty(STDOUT_FILENO) == 1);
@@ -101,26 +101,26 @@ class DevConsole {
   client::Client* client() { return client_.get(); }
   /// Returns false if the command was to quit. Requires: OpenIfChanged has succeeded once.
   bool Execute(const std::string& line) {
-    (void)Open();  // Keep the old client while the file is invalid.
+    (void)OpenIfChanged();  // Keep the old client while the file is invalid.
     return shell_->Execute(line, screen_->editor().line_number());
   }
 
  private:
   const std::string cluster_file_;
-  Screen* const screen_;
-  std::filesystem::file_time_type written_;
+  DevScreen* const screen_;
+  std::filesystem::file_time_type modified_time_;
   std::unique_ptr<client::Client> client_;
   std::optional<Shell> shell_;
 };
 
 /// Returns the node id after `prefix`, as in "start 3", or nullopt if the line does not match.
-std::optional<NodeId> NodeAfter(const std::string& word, const std::string& line) {
+std::optional<NodeId> ParseNodeAfter(const std::string& prefix, const std::string& line) {
   NodeId node = 0;
-  if (!line.starts_with(word)) {
+  if (!line.starts_with(prefix)) {
     return std::nullopt;
   }
   const auto [at, error] =
-      std::from_chars(line.data() + word.size(), line.data() + line.size(), node);
+      std::from_chars(line.data() + prefix.size(), line.data() + line.size(), node);
   return error == std::errc() && (at == line.data() + line.size() || *at == ' ')
              ? std::optional(node)
              : std::nullopt;
@@ -133,66 +133,70 @@ struct DevCluster {
 };
 
 /// Returns the action for a line such as "start 3", or null if the line is another command.
-DevOrder DevOrderForOneNode(const std::string& line, DevCluster cluster) {
-  const auto silent = [](const Status& done) { return done.ok() ? Result<std::string>("") : done; };
-  if (const auto node = NodeAfter("start ", line)) {
-    return [=] { return silent(cluster.nodes->Start(*node)); };
+DevAction ParseSingleNodeAction(const std::string& line, DevCluster cluster) {
+  const auto without_message = [](const Status& result) {
+    return result.ok() ? Result<std::string>("") : result;
+  };
+  if (const auto node = ParseNodeAfter("start ", line)) {
+    return [=] { return without_message(cluster.nodes->Start(*node)); };
   }
-  if (const auto node = NodeAfter("kill ", line)) {
-    return [=] { return silent(cluster.nodes->EndRunning(*node, SIGKILL)); };
+  if (const auto node = ParseNodeAfter("kill ", line)) {
+    return [=] { return without_message(cluster.nodes->StopNode(*node, SIGKILL)); };
   }
-  if (const auto node = NodeAfter("stop ", line)) {
-    return [=] { return silent(cluster.nodes->EndRunning(*node, SIGTERM)); };
+  if (const auto node = ParseNodeAfter("stop ", line)) {
+    return [=] { return without_message(cluster.nodes->StopNode(*node, SIGTERM)); };
   }
-  if (const auto node = NodeAfter("restart ", line); node.value_or(0) != 0 || line == "restart") {
-    return [=] { return silent(cluster.nodes->Restart(node.value_or(0))); };
+  if (const auto node = ParseNodeAfter("restart ", line);
+      node.value_or(0) != 0 || line == "restart") {
+    return [=] { return without_message(cluster.nodes->Restart(node.value_or(0))); };
   }
-  if (const auto node = NodeAfter("damage ", line)) {
+  if (const auto node = ParseNodeAfter("damage ", line)) {
     return [=] { return cluster.nodes->Damage(*node); };
   }
-  if (const auto node = NodeAfter("add ", line); node || line == "add") {
+  if (const auto node = ParseNodeAfter("add ", line); node || line == "add") {
     return [=] { return cluster.members->Add(node.value_or(0)); };
   }
-  if (const auto node = NodeAfter("remove ", line)) {
+  if (const auto node = ParseNodeAfter("remove ", line)) {
     return [=] { return cluster.members->Remove(*node); };
   }
   return nullptr;
 }
 
 /// Like ParseSingleNodeAction, but also accepts a list of nodes, as in "kill 1,2" or "kill 1 2".
-DevOrder DevOrderIn(const std::string& line, DevCluster cluster) {
+DevAction ParseDevAction(const std::string& line, DevCluster cluster) {
   const std::string command = line.substr(0, line.find(' '));
   const std::string rest = line.substr(command.size());
   const std::string list(text::Trim(rest.substr(0, rest.find('#'))));
   const Result<std::vector<NodeId>> nodes = terminal::ParseNodeIds({list});
   if (list.find_first_of(", ") == std::string::npos || (nodes.ok() && nodes->empty()) ||
-      !DevOrderForOneNode(command + " 1", cluster)) {
-    return DevOrderForOneNode(line, cluster);
+      !ParseSingleNodeAction(command + " 1", cluster)) {
+    return ParseSingleNodeAction(line, cluster);
   }
   return [=] {
-    const auto run = [cluster](const std::string& one) {
-      return DevOrderForOneNode(one, cluster)();
+    const auto run = [cluster](const std::string& node_line) {
+      return ParseSingleNodeAction(node_line, cluster)();
     };
-    return nodes.ok() ? OrderEachNode(command, nodes.value(), run) : nodes.status();
+    return nodes.ok() ? RunForEachNode(command, nodes.value(), run) : nodes.status();
   };
 }
 
 /// Executes a command from kDevPromptHelp. Returns false if the line is no such command.
-bool ExecuteHere(const std::string& line, DevCluster cluster, Screen* screen) {
-  std::string words;
-  if (const DevOrder order = DevOrderIn(line, cluster)) {
-    const Result<std::string> done = order();
-    words = done.ok() ? done.value() : done.status().message();
-  } else if (const auto typed = NodeAfter("", line); typed && line.find(' ') != std::string::npos) {
-    words = cluster.nodes->Type(*typed, line.substr(line.find(' ') + 1)).message();
+bool ExecuteDevCommand(const std::string& line, DevCluster cluster, DevScreen* screen) {
+  std::string message;
+  if (const DevAction action = ParseDevAction(line, cluster)) {
+    const Result<std::string> result = action();
+    message = result.ok() ? result.value() : result.status().message();
+  } else if (const auto node = ParseNodeAfter("", line);
+             node && line.find(' ') != std::string::npos) {
+    message = cluster.nodes->WriteToConsole(*node, line.substr(line.find(' ') + 1)).message();
   } else {
     return false;
   }
-  screen->Print(words.empty() ? "" : words + "\n");
+  screen->Print(message.empty() ? "" : message + "\n");
   return true;
 }
 
-constexpr char kHelp[] =
+constexpr char kDevPromptHelp[] =
     "kill N\n    kills node N, as kill -9 does; N may be a list, as in kill 1,2 or start 1 2\n"
     "stop N\n    stops node N cleanly\n"
     "start N\n    starts node N again\n"
@@ -204,7 +208,7 @@ constexpr char kHelp[] =
     "them\n";
 
 /// Blocks the stop signals in this thread and in the threads that it starts, and returns them.
-sigset_t TakeEndSignals() {
+sigset_t BlockStopSignals() {
   sigset_t set;
   sigemptyset(&set);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
@@ -216,12 +220,12 @@ sigset_t TakeEndSignals() {
 
 /// Calls `stop` and exits at the first signal or when the owner exits, even if the prompt is busy.
 /// A background cluster also stops when its folder is deleted, because no command could reach it.
-void EndAtSignal(const sigset_t& set, const DevSite* site, const DevOwner* owner,
-                 std::function<void()> stop) {
-  std::thread([set, site, owner, stop = std::move(stop)] {
+void StartShutdownThread(const sigset_t& set, const DevSetup* setup, const OwnerProcess* owner,
+                         std::function<void()> stop) {
+  std::thread([set, setup, owner, stop = std::move(stop)] {
     const timespec interval{.tv_sec = 0, .tv_nsec = 200'000'000};
     while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
-           !(site->background && site->presence->IsDeleted()) && !owner->HasEnded()) {
+           !(setup->background && setup->presence->IsDeleted()) && !owner->HasExited()) {
     }
     stop();
     ::_exit(0);
@@ -229,30 +233,31 @@ void EndAtSignal(const sigset_t& set, const DevSite* site, const DevOwner* owner
 }
 
 /// Handles a request from the control socket.
-Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, DevCluster cluster) {
-  if (line == kDevStatus) {
-    const Result<text::Json> status = DevStatusJson(site, cluster.nodes->Running());
+Result<std::string> HandleDevRequest(const std::string& line, const DevSetup& setup,
+                                     DevCluster cluster) {
+  if (line == kDevStatusRequest) {
+    const Result<text::Json> status = DevStatusJson(setup, cluster.nodes->RunningPids());
     return status.ok() ? Result<std::string>(text::Dump(status.value())) : status.status();
   }
-  if (line == kStopAll) {
+  if (line == kDevStopRequest) {
     ::kill(::getpid(), SIGTERM);
     for (;;) {
       ::pause();  // The exit of this process is the reply.
     }
   }
-  const DevOrder order = DevOrderIn(line, cluster);
-  return order ? order() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
+  const DevAction action = ParseDevAction(line, cluster);
+  return action ? action() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
 }
 
-[[noreturn]] void RunDevPrompt(Screen* screen, DevConsole* console, DevCluster cluster) {
+[[noreturn]] void RunDevPrompt(DevScreen* screen, DevConsole* console, DevCluster cluster) {
   while (const std::optional<std::string> line = screen->editor().Next()) {
-    const std::string words(text::Trim(*line));
-    if (!ExecuteHere(words, cluster, screen) && !console->Execute(*line)) {
+    const std::string trimmed(text::Trim(*line));
+    if (!ExecuteDevCommand(trimmed, cluster, screen) && !console->Execute(*line)) {
       ::kill(::getpid(), SIGTERM);
       break;
     }
-    if (words == "help") {
-      screen->Print(kHelp);
+    if (trimmed == "help") {
+      screen->Print(kDevPromptHelp);
     }
   }
   if (const Status& error = screen->editor().error(); !error.ok()) {
@@ -265,116 +270,126 @@ Result<std::string> ObeyDevOrder(const std::string& line, const DevSite& site, D
 }
 
 /// Waits until all nodes serve and have the same tip. Fails as soon as a node exits.
-Status AwaitDevNodes(const DevSite& site, DevNodes* nodes, client::Client* client, Micros timeout) {
-  const auto all_run = [nodes] {
-    const std::map<NodeId, std::string> ended = nodes->Ended();
+Status AwaitDevNodes(const DevSetup& setup, DevNodes* nodes, client::Client* client,
+                     Micros timeout) {
+  const auto check_alive = [nodes] {
+    const std::map<NodeId, std::string> ended = nodes->ExitedNodes();
     return ended.empty() ? Status::Ok()
                          : Status::Other("node " + std::to_string(ended.begin()->first) +
                                          " did not start: " + ended.begin()->second);
   };
   const Status status =
-      Await(client, {.same_tip = true, .signs = site.is_new}, timeout, all_run).status;
+      WaitForConditions(client, {.same_tip = true, .has_cluster_key = setup.is_new}, timeout,
+                        check_alive)
+          .status;
   return status.ok() ? status
-                     : Status(status.code(), status.message() + "; the log is " + site.log());
+                     : Status(status.code(), status.message() + "; the log is " + setup.log_path());
 }
 
 /// Prints the page's address again after the nodes' startup logs.
-void AnnounceDevPage(const DevSite* site, DevNodes* nodes, Screen* screen, Micros timeout) {
-  constexpr std::chrono::milliseconds kTimeForLastLines{300};
-  DevConsole console(site->cluster.path, screen);  // The prompt's client belongs to another thread.
-  Status ready = console.Open();
-  ready = ready.ok() ? AwaitDevNodes(*site, nodes, console.client(), timeout) : ready;
-  std::this_thread::sleep_for(kTimeForLastLines);
+void AnnounceDevPage(const DevSetup* setup, DevNodes* nodes, DevScreen* screen, Micros timeout) {
+  constexpr std::chrono::milliseconds kLogDrainDelay{300};
+  DevConsole console(setup->cluster.path,
+                     screen);  // The prompt's client belongs to another thread.
+  Status ready = console.OpenIfChanged();
+  ready = ready.ok() ? AwaitDevNodes(*setup, nodes, console.client(), timeout) : ready;
+  std::this_thread::sleep_for(kLogDrainDelay);
   screen->Print(
       (ready.ok() ? "\nThe cluster is ready" : "\nThe start is incomplete: " + ready.message()) +
-      ". Open the page at " + site->page() + "\n");
+      ". Open the page at " + setup->page_url() + "\n");
 }
 
 /// Runs the cluster until the process exits. Returns only if the start fails. `notifier` is null in
 /// the foreground.
-Status ServeDev(const DevCommand& command, DevSite* site, const DevOwner* owner,
-                DevStarter* starter) {
+Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* owner,
+                StartupNotifier* notifier) {
   std::signal(SIGPIPE, SIG_IGN);
-  const sigset_t signals = TakeEndSignals();  // Before any thread starts.
+  const sigset_t signals = BlockStopSignals();  // Before any thread starts.
   // In the background, standard output already goes to the log.
-  Screen screen(Shell::CommandNames(),
-                site->background ? storage::FileDescriptor() : OpenDevLog(site->log()),
-                command.verbose);
-  DevConsole console(site->cluster.path, &screen);
-  CAIRN_RETURN_IF_ERROR(console.Open());
-  DevNodes nodes(site->cluster.path,
-                 {kDevPort + ("=" + std::to_string(site->port)), kDevListen + ("=" + site->listen)},
-                 [&screen](NodeId node, const std::string& line) { screen.PrintLine(node, line); });
-  const auto say = [&screen](const std::string& line) { screen.Print(line + "\n"); };
-  DevMembers members(site->cluster.path, &nodes, &site->ports, say);
+  DevScreen screen(
+      Shell::CommandNames(),
+      setup->background ? storage::FileDescriptor() : OpenLogForAppend(setup->log_path()),
+      options.verbose);
+  DevConsole console(setup->cluster.path, &screen);
+  CAIRN_RETURN_IF_ERROR(console.OpenIfChanged());
+  DevNodes nodes(
+      setup->cluster.path,
+      {kDevPortVariable + ("=" + std::to_string(setup->port)),
+       kDevListenVariable + ("=" + setup->listen)},
+      [&screen](NodeId node, const std::string& line) { screen.PrintNodeLine(node, line); });
+  const auto print_line = [&screen](const std::string& line) { screen.Print(line + "\n"); };
+  DevMembers members(setup->cluster.path, &nodes, &setup->ports, print_line);
   const DevCluster cluster{&nodes, &members};
-  const Status obeys = TakeDevOrders(site->folder, [site, cluster](const std::string& line) {
-    return ObeyDevOrder(line, *site, cluster);
-  });
-  if (!obeys.ok() && starter != nullptr) {
-    return obeys;
+  const Status control_status =
+      StartDevControlServer(setup->folder, [setup, cluster](const std::string& line) {
+        return HandleDevRequest(line, *setup, cluster);
+      });
+  if (!control_status.ok() && notifier != nullptr) {
+    return control_status;
   }
   const auto stop = [&] {
-    if (site->presence->IsDeleted()) {
-      nodes.Stop(SIGKILL);  // Leave the path alone: a new cluster may be using it.
+    if (setup->presence->IsDeleted()) {
+      nodes.StopAll(SIGKILL);  // Leave the path alone: a new cluster may be using it.
     } else {
-      nodes.Stop();
-      EndDevOrders(site->folder);
+      nodes.StopAll();
+      RemoveDevSocket(setup->folder);
     }
-    site->presence->Withdraw();
+    setup->presence->Withdraw();
     terminal::RestoreTerminal();
   };
-  EndAtSignal(signals, site, owner, stop);
-  DevPage page(site, [cluster](const std::string& line) { return DevOrderIn(line, cluster); }, say);
-  screen.Print(DevSiteText(*site) + (obeys.ok() ? "" : obeys.message() + "\n"));
+  StartShutdownThread(signals, setup, owner, stop);
+  DevPageServer page(
+      setup, [cluster](const std::string& line) { return ParseDevAction(line, cluster); },
+      print_line);
+  screen.Print(DevSetupText(*setup) + (control_status.ok() ? "" : control_status.message() + "\n"));
   if (screen.is_brief()) {
-    say("The whole log is in " + site->log() + ", and --verbose shows it here.");
+    print_line("The whole log is in " + setup->log_path() + ", and --verbose shows it here.");
   }
-  for (const config::NodeAddress& node : site->cluster.nodes) {
+  for (const config::NodeAddress& node : setup->cluster.nodes) {
     (void)nodes.Start(node.id);
   }
-  if (starter != nullptr) {
-    const Status ready = AwaitDevNodes(*site, &nodes, console.client(), command.timeout);
-    const std::string words =
-        command.json ? text::Dump(DevSiteJson(*site)) + "\n" : DevSiteText(*site);
-    if (!ready.ok() || !starter->Tell(words)) {
+  if (notifier != nullptr) {
+    const Status ready = AwaitDevNodes(*setup, &nodes, console.client(), options.timeout);
+    const std::string banner =
+        options.json ? text::Dump(DevSetupJson(*setup)) + "\n" : DevSetupText(*setup);
+    if (!ready.ok() || !notifier->NotifyReady(banner)) {
       stop();
-      starter->Fail(ready.ok() ? Status::Other("the start was interrupted") : ready);
+      notifier->FailAndExit(ready.ok() ? Status::Other("the start was interrupted") : ready);
     }
   } else {
-    std::thread(AnnounceDevPage, site, &nodes, &screen, command.timeout).detach();
+    std::thread(AnnounceDevPage, setup, &nodes, &screen, options.timeout).detach();
   }
   RunDevPrompt(&screen, &console, cluster);
 }
 
 /// Returns only if the start fails.
-Status BeginDev(const DevCommand& command, DevStarter* starter) {
-  const DevOwner owner(command.owner);
-  if (owner.HasEnded()) {
-    return Status::Usage("there is no process " + std::to_string(command.owner) +
+Status SetUpAndServeDev(const DevOptions& options, StartupNotifier* notifier) {
+  const OwnerProcess owner(options.owner);
+  if (owner.HasExited()) {
+    return Status::Usage("there is no process " + std::to_string(options.owner) +
                          "; give --owner the id of a running process, such as $$ in a shell");
   }
-  DevSite site;
-  CAIRN_RETURN_IF_ERROR(PrepareDevSite(command, &site));
-  if (starter != nullptr) {
-    CAIRN_RETURN_IF_ERROR(LogTo(site.log()));
+  DevSetup setup;
+  CAIRN_RETURN_IF_ERROR(PrepareDevSetup(options, &setup));
+  if (notifier != nullptr) {
+    CAIRN_RETURN_IF_ERROR(RedirectOutputTo(setup.log_path()));
   }
-  return ServeDev(command, &site, &owner, starter);
+  return ServeDev(options, &setup, &owner, notifier);
 }
 
 }  // namespace
 
-int RunDev(const DevCommand& command, const Streams& streams) {
-  if (!command.background) {
-    return Refuse(streams, false, "dev", BeginDev(command, nullptr));
+int RunDev(const DevOptions& options, const Streams& streams) {
+  if (!options.background) {
+    return ReportError(streams, false, "dev", SetUpAndServeDev(options, nullptr));
   }
-  const Result<std::string> started =
-      RunInBackground([&command](DevStarter* starter) { return BeginDev(command, starter); });
+  const Result<std::string> started = RunInBackground(
+      [&options](StartupNotifier* notifier) { return SetUpAndServeDev(options, notifier); });
   if (!started.ok()) {
-    return Refuse(streams, command.json, "dev", started.status());
+    return ReportError(streams, options.json, "dev", started.status());
   }
-  *(command.json ? streams.out : streams.err) << started.value();
-  return Written(streams, Code::kOk);
+  *(options.json ? streams.out : streams.err) << started.value();
+  return FinishOutput(streams, Code::kOk);
 }
 
 }  // namespace cairn::cli

@@ -22,7 +22,7 @@ constexpr NodeId kFirstEtcdPort = 2379;
 constexpr NodeId kEtcdPortStep = 100;
 constexpr char kDevHost[] = "127.0.0.1";
 
-std::vector<std::uint16_t> LoopbackPortsOf(const config::Cluster& file) {
+std::vector<std::uint16_t> ListLoopbackPorts(const config::Cluster& file) {
   std::vector<std::uint16_t> ports;
   for (const config::NodeAddress& node : file.nodes) {
     if (node.host == kDevHost) {
@@ -34,17 +34,17 @@ std::vector<std::uint16_t> LoopbackPortsOf(const config::Cluster& file) {
 }
 
 /// Returns kUsage if so many client ports are in use that no majority could start.
-Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
+Status ReserveClusterPorts(const config::Cluster& file, ReservedPorts* ports) {
   std::vector<std::string> taken;
   for (const config::NodeAddress& node : file.nodes) {
     if (node.host != kDevHost) {
       continue;
     }
-    if (!ports->Hold(node.client_port)) {
+    if (!ports->Reserve(node.client_port)) {
       taken.push_back(std::to_string(node.client_port));
     }
     for (const std::uint16_t port : {node.peer_port, node.http_port, node.etcd_port}) {
-      (void)ports->Hold(port);  // The node itself reports a port in use.
+      (void)ports->Reserve(port);  // The node itself reports a port in use.
     }
   }
   if (file.nodes.size() - taken.size() >= QuorumOf(file.nodes.size())) {
@@ -58,7 +58,7 @@ Status HoldPortsOf(const config::Cluster& file, HeldPorts* ports) {
 
 }  // namespace
 
-config::NodeAddress PlannedNode(NodeId node) {
+config::NodeAddress DefaultNodeAddress(NodeId node) {
   const auto port = [](NodeId number) { return static_cast<std::uint16_t>(number); };
   return {.id = node,
           .host = kDevHost,
@@ -68,28 +68,29 @@ config::NodeAddress PlannedNode(NodeId node) {
           .etcd_port = port(kFirstEtcdPort + kEtcdPortStep * (node - 1))};
 }
 
-Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports) {
+Status ChooseFreePorts(config::NodeAddress* node, ReservedPorts* ports) {
   for (std::uint16_t* const port :
        {&node->client_port, &node->peer_port, &node->http_port, &node->etcd_port}) {
-    const Result<std::uint16_t> chosen = *port == 0 ? *port : ports->Choose();
+    const Result<std::uint16_t> chosen = *port == 0 ? *port : ports->ReserveAny();
     CAIRN_RETURN_IF_ERROR(chosen.status());
     *port = chosen.value();
   }
   return Status::Ok();
 }
 
-Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes, bool free_ports,
-                                          HeldPorts* ports, config::DevPresence* presence) {
+Result<config::Cluster> LoadOrCreateDevFile(const std::string& path, NodeId nodes, bool free_ports,
+                                            ReservedPorts* ports,
+                                            config::DevRegistration* presence) {
   config::Cluster file;
   if (std::error_code error; std::filesystem::exists(path, error)) {
     Result<config::Cluster> found = config::LoadCluster(path);
     CAIRN_RETURN_IF_ERROR(found.status());
     file = found.value();
     // A file with the cluster key belongs to a chain that may have recorded its ports.
-    if (presence->ClaimPorts(LoopbackPortsOf(file)) || !CheckIsDevFile(file).ok() ||
+    if (presence->ClaimPorts(ListLoopbackPorts(file)) || !CheckIsDevFile(file).ok() ||
         !file.cluster_key.empty()) {
-      const Status held = HoldPortsOf(file, ports);
-      return held.ok() ? std::move(found) : held;
+      const Status reserved = ReserveClusterPorts(file, ports);
+      return reserved.ok() ? std::move(found) : reserved;
     }
     free_ports = true;
   } else {
@@ -97,28 +98,28 @@ Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes,
     file.name = "cairn";
     file.allow_faults = true;
     for (NodeId node = 1; node <= nodes; ++node) {
-      file.nodes.push_back(PlannedNode(node));
+      file.nodes.push_back(DefaultNodeAddress(node));
     }
-    const std::vector<std::uint16_t> planned = LoopbackPortsOf(file);
-    free_ports =
-        free_ports || !presence->ClaimPorts(planned) ||
-        !std::ranges::all_of(planned, [ports](std::uint16_t port) { return ports->Hold(port); });
+    const std::vector<std::uint16_t> default_ports = ListLoopbackPorts(file);
+    free_ports = free_ports || !presence->ClaimPorts(default_ports) ||
+                 !std::ranges::all_of(default_ports,
+                                      [ports](std::uint16_t port) { return ports->Reserve(port); });
   }
   Status status;
   if (free_ports) {
-    *ports = HeldPorts();
+    *ports = ReservedPorts();
     presence->ReleasePorts();
     for (config::NodeAddress& node : file.nodes) {
       status = status.ok() ? ChooseFreePorts(&node, ports) : status;
     }
-    presence->ClaimPorts(LoopbackPortsOf(file));
+    presence->ClaimPorts(ListLoopbackPorts(file));
   }
   status = status.ok() ? RewriteDevFile(file, "") : status;
   return status.ok() ? config::LoadCluster(path) : status;
 }
 
 Status CheckIsDevFile(const config::Cluster& file) {
-  return config::HasMark(file.path, config::kDevMark)
+  return config::StartsWithMarker(file.path, config::kDevMarker)
              ? Status::Ok()
              : Status::Usage(
                    "`cairn dev` has not written " + file.path +
@@ -129,28 +130,29 @@ Status CheckIsDevFile(const config::Cluster& file) {
 Status RewriteDevFile(const config::Cluster& file, const std::string& cluster_key) {
   Members listed;
   for (const config::NodeAddress& node : file.nodes) {
-    listed.all.push_back(config::MemberOf(node));
+    listed.entries.push_back(config::ToMember(node));
   }
-  std::ranges::sort(listed.all, {}, &Member::id);
+  std::ranges::sort(listed.entries, {}, &Member::id);
   // World-readable: the file has no secrets, and with keys or `insecure` other users may be
   // clients.
-  return config::SaveText(file.path,
-                          std::string(config::kDevMark) +
-                              " It writes it again when nodes or ports change.\n" +
-                              config::FormatCluster(file, listed, cluster_key),
-                          mode_t{0644});
+  return config::SaveTextFile(file.path,
+                              std::string(config::kDevMarker) +
+                                  " It writes it again when nodes or ports change.\n" +
+                                  config::FormatCluster(file, listed, cluster_key),
+                              mode_t{0644});
 }
 
-Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
-                                         HeldPorts* ports) {
-  const bool is_as_planned = std::ranges::all_of(file.nodes, [](const config::NodeAddress& each) {
-    return each.host == kDevHost && each.client_port == PlannedNode(each.id).client_port;
-  });
+Result<config::NodeAddress> ChooseDevNodeAddress(const config::Cluster& file, NodeId node,
+                                                 ReservedPorts* ports) {
+  const bool uses_default_ports =
+      std::ranges::all_of(file.nodes, [](const config::NodeAddress& each) {
+        return each.host == kDevHost && each.client_port == DefaultNodeAddress(each.id).client_port;
+      });
   const config::NodeAddress* const listed = file.Find(node);
-  config::NodeAddress address = listed == nullptr ? PlannedNode(node) : *listed;
+  config::NodeAddress address = listed == nullptr ? DefaultNodeAddress(node) : *listed;
   address.key.reset();
   const Status chosen =
-      listed == nullptr && !is_as_planned ? ChooseFreePorts(&address, ports) : Status::Ok();
+      listed == nullptr && !uses_default_ports ? ChooseFreePorts(&address, ports) : Status::Ok();
   return chosen.ok() ? Result<config::NodeAddress>(address) : chosen;
 }
 

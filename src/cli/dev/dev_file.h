@@ -6,24 +6,24 @@
 #include <vector>
 
 #include "base/common/status.h"
-#include "cli/dev/held_ports.h"
+#include "cli/dev/reserved_ports.h"
 #include "config/cluster.h"
 #include "config/running_dev.h"
 
 namespace cairn::cli {
 
 /// Returns the node's loopback address with the default ports, which data/cluster.toml also uses.
-[[nodiscard]] config::NodeAddress PlannedNode(NodeId node);
+[[nodiscard]] config::NodeAddress DefaultNodeAddress(NodeId node);
 /// Replaces each nonzero port of the node by a newly reserved free port.
-Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports);
+Status ChooseFreePorts(config::NodeAddress* node, ReservedPorts* ports);
 
 /// Loads the cluster file, and reserves its ports. A missing file is created with `nodes` nodes, at
 /// the default ports unless `free_ports` is set or one is taken. A generated file without a cluster
 /// key moves to free ports if another `cairn dev` has claimed one of its ports. For any other
 /// existing file, returns kUsage if so many client ports are in use that no majority could start.
-[[nodiscard]] Result<config::Cluster> FindOrMakeDevFile(const std::string& path, NodeId nodes,
-                                                        bool free_ports, HeldPorts* ports,
-                                                        config::DevPresence* presence);
+[[nodiscard]] Result<config::Cluster> LoadOrCreateDevFile(const std::string& path, NodeId nodes,
+                                                          bool free_ports, ReservedPorts* ports,
+                                                          config::DevRegistration* presence);
 
 /// Returns kUsage unless `cairn dev` generated the file.
 [[nodiscard]] Status CheckIsDevFile(const config::Cluster& file);
@@ -33,7 +33,7 @@ Status ChooseFreePorts(config::NodeAddress* node, HeldPorts* ports);
 
 /// Returns the node's address, without a key. A node that the file lacks gets the default ports if
 /// all other nodes use theirs, and free ports otherwise.
-[[nodiscard]] Result<config::NodeAddress> PlaceDevNode(const config::Cluster& file, NodeId node,
-                                                       HeldPorts* ports);
+[[nodiscard]] Result<config::NodeAddress> ChooseDevNodeAddress(const config::Cluster& file,
+                                                               NodeId node, ReservedPorts* ports);
 
 }  // namespace cairn::cli

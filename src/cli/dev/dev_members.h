@@ -8,7 +8,7 @@
 
 #include "base/common/status.h"
 #include "cli/dev/dev_nodes.h"
-#include "cli/dev/held_ports.h"
+#include "cli/dev/reserved_ports.h"
 #include "client/member_change.h"
 
 namespace cairn::cli {
@@ -18,29 +18,33 @@ namespace cairn::cli {
 class DevMembers {
  public:
   /// The pointers are not owned. `on_progress` receives progress messages.
-  DevMembers(std::string cluster_file, DevNodes* nodes, HeldPorts* ports,
-             std::function<void(const std::string&)> say);
+  DevMembers(std::string cluster_file, DevNodes* nodes, ReservedPorts* ports,
+             std::function<void(const std::string&)> on_progress);
 
   /// Adds the node; 0 means the lowest free id. Renames the files of a former node with that id.
-  Result<std::string> Add(NodeId node) { return Change(&DevMembers::AddWith, node); }
+  Result<std::string> Add(NodeId node) { return RunChange(&DevMembers::DoAdd, node); }
   /// Removes the node, and stops it once that is safe. Keeps its data directory.
-  Result<std::string> Remove(NodeId node) { return Change(&DevMembers::RemoveWith, node); }
+  Result<std::string> Remove(NodeId node) { return RunChange(&DevMembers::DoRemove, node); }
 
  private:
-  using Step = Result<std::string> (DevMembers::*)(client::Client&, const client::Roll&, NodeId);
+  using ChangeFunction = Result<std::string> (DevMembers::*)(client::Client&,
+                                                             const client::MembershipView&, NodeId);
 
-  Result<std::string> Change(Step step, NodeId node);
-  Result<std::string> AddWith(client::Client& client, const client::Roll& roll, NodeId node);
-  Result<std::string> RemoveWith(client::Client& client, const client::Roll& roll, NodeId node);
+  Result<std::string> RunChange(ChangeFunction change, NodeId node);
+  Result<std::string> DoAdd(client::Client& client, const client::MembershipView& membership,
+                            NodeId node);
+  Result<std::string> DoRemove(client::Client& client, const client::MembershipView& membership,
+                               NodeId node);
   /// Calls `on_recorded` once the member table has the change. If that fails, stops waiting.
-  client::ChangeOutcome Follow(client::Client& client, const client::MemberOrder& order,
-                               const std::function<Status(const client::Roll&)>& recorded) const;
+  client::MemberChangeResult RequestAndWait(
+      client::Client& client, const client::MemberChangeRequest& request,
+      const std::function<Status(const client::MembershipView&)>& on_recorded) const;
 
   const std::string cluster_file_;
   DevNodes* const nodes_;
-  HeldPorts* const ports_;
-  const std::function<void(const std::string&)> say_;
-  std::mutex changing_;
+  ReservedPorts* const ports_;
+  const std::function<void(const std::string&)> on_progress_;
+  std::mutex change_mutex_;
 };
 
 }  // namespace cairn::cli

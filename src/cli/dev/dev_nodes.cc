@@ -27,10 +27,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::seconds kTimeToDie{1};
+constexpr std::chrono::seconds kNodeExitTimeout{1};
 
 /// Runs in the child between fork and exec, where only system calls are safe.
-[[noreturn]] void Become(char* const* words, char* const* environment, int input, int output) {
+[[noreturn]] void ExecNode(char* const* argv, char* const* environment, int input, int output) {
   ::setpgid(0, 0);  // Only the parent gets Ctrl-C, and then stops the nodes cleanly.
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   sigset_t none;
@@ -39,23 +39,23 @@ constexpr std::chrono::seconds kTimeToDie{1};
   ::dup2(input, STDIN_FILENO);
   ::dup2(output, STDOUT_FILENO);
   ::dup2(output, STDERR_FILENO);
-  ::execve("/proc/self/exe", words, environment);
+  ::execve("/proc/self/exe", argv, environment);
   ::_exit(127);
 }
 
-std::string DescribeEnd(int status) {
+std::string DescribeWaitStatus(int status) {
   return WIFSIGNALED(status)
              ? "was ended by " + system::SignalName(WTERMSIG(status)).value_or("a real-time signal")
              : "ended with exit code " + std::to_string(WEXITSTATUS(status));
 }
 
-Result<std::string> LargestFile(const std::string& directory) {
+Result<std::string> LargestLedgerFile(const std::string& directory) {
   std::error_code error;
   std::pair<std::uintmax_t, std::string> largest;
   for (fs::directory_iterator file(directory, error), end; !error && file != end;
        file.increment(error)) {
-    const std::string ending = file->path().extension();
-    if (ending == ".sst" || ending == ".log") {
+    const std::string extension = file->path().extension();
+    if (extension == ".sst" || extension == ".log") {
       largest = std::max(largest, {file->file_size(error), file->path().string()});
     }
   }
@@ -71,13 +71,13 @@ Result<std::string> FlipBit(const std::string& path) {
   if (!file || end == std::string::npos) {
     return Status::Other("can't read " + path);
   }
-  const std::size_t at = end / 2;
+  const std::size_t offset = end / 2;
   file.clear();
-  file.seekp(static_cast<std::streamoff>(at));
-  file.put(static_cast<char>(bytes[at] ^ 0x10));
+  file.seekp(static_cast<std::streamoff>(offset));
+  file.put(static_cast<char>(bytes[offset] ^ 0x10));
   file.close();
   return file.fail() ? Result<std::string>(Status::Other("can't write " + path))
-                     : "a bit was flipped at byte " + std::to_string(at) + " of " + path;
+                     : "a bit was flipped at byte " + std::to_string(offset) + " of " + path;
 }
 
 }  // namespace
@@ -88,18 +88,18 @@ DevNodes::DevNodes(std::string cluster_file, std::vector<std::string> variables,
       variables_(std::move(variables)),
       print_(std::move(print)) {}
 
-void DevNodes::Stop(int signal) {
+void DevNodes::StopAll(int signal) {
   std::unique_lock lock(mutex_);
-  over_ = true;
+  is_stopping_ = true;
   for (const auto& [node, child] : children_) {
     if (child.pid > 0) {
       ::kill(child.pid, signal);
     }
   }
-  changed_.wait(lock, [this] { return threads_ == 0; });
+  changed_.wait(lock, [this] { return thread_count_ == 0; });
 }
 
-Result<config::Cluster> DevNodes::FileWith(NodeId node) const {
+Result<config::Cluster> DevNodes::LoadFileWithNode(NodeId node) const {
   Result<config::Cluster> file = config::LoadCluster(cluster_file_);
   if (file.ok() && file->Find(node) == nullptr) {
     return Status::Usage("there is no node " + std::to_string(node) + " in " + cluster_file_);
@@ -108,18 +108,18 @@ Result<config::Cluster> DevNodes::FileWith(NodeId node) const {
 }
 
 Status DevNodes::Start(NodeId node) {
-  if (const Result<config::Cluster> file = FileWith(node); !file.ok()) {
+  if (const Result<config::Cluster> file = LoadFileWithNode(node); !file.ok()) {
     return file.status();
   }
   std::unique_lock lock(mutex_);
   // A node that a fault has killed closes its connections shortly before its process exits.
-  changed_.wait_for(lock, kTimeToDie, [&] { return children_[node].pid == 0; });
-  if (over_ || children_[node].pid != 0) {
+  changed_.wait_for(lock, kNodeExitTimeout, [&] { return children_[node].pid == 0; });
+  if (is_stopping_ || children_[node].pid != 0) {
     return Status::Usage("node " + std::to_string(node) + " is already running");
   }
-  ended_.erase(node);
+  exited_.erase(node);
   children_[node].pid = -1;  // Starting.
-  ++threads_;
+  ++thread_count_;
   std::thread([this, node] { Run(node); }).detach();
   return Status::Ok();
 }
@@ -130,10 +130,10 @@ void DevNodes::Run(NodeId node) {
   int status = 127 << 8;
   std::string last_line;
   if (::pipe2(input.data(), O_CLOEXEC) == 0 && ::pipe2(output.data(), O_CLOEXEC) == 0) {
-    std::array<std::string, 5> words = {"cairn", "server", std::to_string(node), "--config",
-                                        cluster_file_};
-    std::array<char*, words.size() + 1> arguments{};
-    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    std::array<std::string, 5> args = {"cairn", "server", std::to_string(node), "--config",
+                                       cluster_file_};
+    std::array<char*, args.size() + 1> argv{};
+    std::ranges::transform(args, argv.begin(), [](std::string& arg) { return arg.data(); });
     std::vector<char*> variables;
     for (char** variable = environ; *variable != nullptr; ++variable) {
       if (std::strncmp(*variable, "CAIRN_", 6) != 0) {
@@ -146,7 +146,7 @@ void DevNodes::Run(NodeId node) {
     variables.push_back(nullptr);
     const int pid = ::fork();
     if (pid == 0) {
-      Become(arguments.data(), variables.data(), input[0], output[1]);
+      ExecNode(argv.data(), variables.data(), input[0], output[1]);
     }
     ::close(input[0]);
     ::close(output[1]);
@@ -155,11 +155,11 @@ void DevNodes::Run(NodeId node) {
         const std::lock_guard lock(mutex_);
         children_[node] = {pid, input[1]};
         changed_.notify_all();
-        if (over_) {
+        if (is_stopping_) {
           ::kill(pid, SIGTERM);
         }
       }
-      last_line = PassOn(node, output[0]);
+      last_line = ForwardOutput(node, output[0]);
       TakeEmphasis(&last_line);
       ::waitpid(pid, &status, 0);
     } else {
@@ -167,17 +167,17 @@ void DevNodes::Run(NodeId node) {
     }
     ::close(output[0]);
   }
-  print_(node, DescribeEnd(status));
+  print_(node, DescribeWaitStatus(status));
   const std::lock_guard lock(mutex_);
   ::close(std::exchange(children_[node], {}).input);
-  ended_[node] = last_line.empty() ? DescribeEnd(status) : last_line;
-  --threads_;
+  exited_[node] = last_line.empty() ? DescribeWaitStatus(status) : last_line;
+  --thread_count_;
   changed_.notify_all();
 }
 
-std::string DevNodes::PassOn(NodeId node, int output) {
+std::string DevNodes::ForwardOutput(NodeId node, int output) {
   std::string line;
-  std::string held;
+  std::string pending;
   std::array<char, 4096> buffer;
   for (;;) {
     const ssize_t count = ::read(output, buffer.data(), buffer.size());
@@ -187,19 +187,19 @@ std::string DevNodes::PassOn(NodeId node, int output) {
     if (count <= 0) {
       return line;
     }
-    held.append(buffer.data(), static_cast<std::size_t>(count));
+    pending.append(buffer.data(), static_cast<std::size_t>(count));
     std::size_t begin = 0;
-    for (std::size_t end = held.find('\n'); end != std::string::npos;
-         end = held.find('\n', begin)) {
-      line = held.substr(begin, end - begin);
+    for (std::size_t end = pending.find('\n'); end != std::string::npos;
+         end = pending.find('\n', begin)) {
+      line = pending.substr(begin, end - begin);
       print_(node, line);
       begin = end + 1;
     }
-    held.erase(0, begin);
+    pending.erase(0, begin);
   }
 }
 
-Status DevNodes::Type(NodeId node, const std::string& line) {
+Status DevNodes::WriteToConsole(NodeId node, const std::string& line) {
   const std::lock_guard lock(mutex_);
   const auto child = children_.find(node);
   if (child == children_.end() || child->second.pid <= 0) {
@@ -214,7 +214,7 @@ Status DevNodes::Type(NodeId node, const std::string& line) {
                              " does not accept input");
 }
 
-bool DevNodes::End(NodeId node, int signal) {
+bool DevNodes::StopIfRunning(NodeId node, int signal) {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [&] { return children_[node].pid >= 0; });
   const int pid = children_[node].pid;
@@ -225,11 +225,11 @@ bool DevNodes::End(NodeId node, int signal) {
   return pid > 0;
 }
 
-Status DevNodes::EndRunning(NodeId node, int signal) {
-  if (End(node, signal)) {
+Status DevNodes::StopNode(NodeId node, int signal) {
+  if (StopIfRunning(node, signal)) {
     return Status::Ok();
   }
-  const Result<config::Cluster> file = FileWith(node);
+  const Result<config::Cluster> file = LoadFileWithNode(node);
   const std::string id = std::to_string(node);
   return file.ok() ? Status::Usage("node " + id + " is not running; `cairn dev start " + id +
                                    "` starts it")
@@ -238,13 +238,13 @@ Status DevNodes::EndRunning(NodeId node, int signal) {
 
 Status DevNodes::Restart(NodeId node) {
   const Result<config::Cluster> file =
-      node == 0 ? config::LoadCluster(cluster_file_) : FileWith(node);
+      node == 0 ? config::LoadCluster(cluster_file_) : LoadFileWithNode(node);
   CAIRN_RETURN_IF_ERROR(file.status());
   std::vector<config::NodeAddress> chosen = file->nodes;
   std::erase_if(chosen,
                 [node](const config::NodeAddress& each) { return node != 0 && each.id != node; });
   for (const config::NodeAddress& each : chosen) {
-    End(each.id, SIGTERM);
+    StopIfRunning(each.id, SIGTERM);
   }
   for (const config::NodeAddress& each : chosen) {
     CAIRN_RETURN_IF_ERROR(Start(each.id));
@@ -252,7 +252,7 @@ Status DevNodes::Restart(NodeId node) {
   return Status::Ok();
 }
 
-std::map<NodeId, int> DevNodes::Running() {
+std::map<NodeId, int> DevNodes::RunningPids() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] {
     return std::ranges::none_of(children_, [](const auto& each) { return each.second.pid < 0; });
@@ -266,25 +266,25 @@ std::map<NodeId, int> DevNodes::Running() {
   return pids;
 }
 
-std::map<NodeId, std::string> DevNodes::Ended() {
+std::map<NodeId, std::string> DevNodes::ExitedNodes() {
   const std::lock_guard lock(mutex_);
-  return ended_;
+  return exited_;
 }
 
 Result<std::string> DevNodes::Damage(NodeId node) {
-  const Result<config::Cluster> cluster = FileWith(node);
+  const Result<config::Cluster> cluster = LoadFileWithNode(node);
   CAIRN_RETURN_IF_ERROR(cluster.status());
   if (!cluster->allow_faults) {
     return Status::Denied(
         "this cluster allows no faults; set allow_faults = true under [cluster] in " +
         cluster->path);
   }
-  End(node, SIGKILL);
+  StopIfRunning(node, SIGKILL);
   const Result<std::string> file =
-      LargestFile(config::DefaultDataDirectory(cluster.value(), node) + "/ledger");
-  Result<std::string> done = file.ok() ? FlipBit(file.value()) : file;
+      LargestLedgerFile(config::DefaultDataDirectory(cluster.value(), node) + "/ledger");
+  Result<std::string> result = file.ok() ? FlipBit(file.value()) : file;
   const Status started = Start(node);
-  return done.ok() && !started.ok() ? Result<std::string>(started) : done;
+  return result.ok() && !started.ok() ? Result<std::string>(started) : result;
 }
 
 }  // namespace cairn::cli

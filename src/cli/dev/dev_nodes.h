@@ -21,27 +21,27 @@ class DevNodes {
   /// line of a node's output without the newline, and is called from many threads.
   DevNodes(std::string cluster_file, std::vector<std::string> variables,
            std::function<void(NodeId, const std::string&)> print);
-  ~DevNodes() { Stop(); }
+  ~DevNodes() { StopAll(); }
   DevNodes(const DevNodes&) = delete;
   DevNodes& operator=(const DevNodes&) = delete;
 
   /// Signals all nodes, and waits until they have exited. No node can be started afterwards.
-  void Stop(int signal = SIGTERM);
+  void StopAll(int signal = SIGTERM);
   /// Starts the node. Returns kUsage if it is already running or is not in the cluster file.
   Status Start(NodeId node);
   /// Signals the node, and waits until it has exited. Returns false if it was not running.
-  bool End(NodeId node, int signal);
+  bool StopIfRunning(NodeId node, int signal);
   /// Like StopIfRunning, but returns kUsage if the node was not running or is not in the file.
-  Status EndRunning(NodeId node, int signal);
+  Status StopNode(NodeId node, int signal);
   /// Stops the node cleanly if it is running, and starts it. With 0, first stops all nodes of the
   /// cluster file, and then starts them.
   Status Restart(NodeId node);
   /// Returns the process id of each running node.
-  [[nodiscard]] std::map<NodeId, int> Running();
+  [[nodiscard]] std::map<NodeId, int> RunningPids();
   /// Returns the nodes that have exited and were not restarted, each with its last line of output.
-  [[nodiscard]] std::map<NodeId, std::string> Ended();
+  [[nodiscard]] std::map<NodeId, std::string> ExitedNodes();
   /// Sends a line to the node's console (server_console.h). Returns kUsage if it is not running.
-  Status Type(NodeId node, const std::string& line);
+  Status WriteToConsole(NodeId node, const std::string& line);
   /// Kills the node, flips a bit in its ledger, and restarts it. Returns a message that names the
   /// damaged byte, or kDenied if the cluster does not allow faults.
   Result<std::string> Damage(NodeId node);
@@ -55,9 +55,9 @@ class DevNodes {
   /// PR_SET_PDEATHSIG fires when the forking thread exits.
   void Run(NodeId node);
   /// Passes each line to `print_` until the end of the output, and returns the last line.
-  std::string PassOn(NodeId node, int output);
+  std::string ForwardOutput(NodeId node, int output);
   /// Reads the current cluster file. Returns kUsage if it lacks the node.
-  [[nodiscard]] Result<config::Cluster> FileWith(NodeId node) const;
+  [[nodiscard]] Result<config::Cluster> LoadFileWithNode(NodeId node) const;
 
   const std::string cluster_file_;
   std::vector<std::string> variables_;
@@ -65,9 +65,9 @@ class DevNodes {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<NodeId, Child> children_;
-  std::map<NodeId, std::string> ended_;
-  std::size_t threads_ = 0;
-  bool over_ = false;
+  std::map<NodeId, std::string> exited_;
+  std::size_t thread_count_ = 0;
+  bool is_stopping_ = false;
 };
 
 }  // namespace cairn::cli

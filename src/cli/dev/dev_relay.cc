@@ -11,13 +11,13 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "net/wire/tcp.h"
-#include "node/door/http/parameters.h"
+#include "node/ports/http/parameters.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kMaxRelayedCalls = 256;
-constexpr Micros kFullChannelPause = 20'000;
+constexpr Micros kFullChannelRetryDelay = 20'000;
 
 std::string ChannelEvent(const text::Json& data) { return "data: " + text::Dump(data) + "\n\n"; }
 
@@ -29,7 +29,7 @@ Status DevRelay::Serve(const net::http::ExchangePtr& exchange, const config::Clu
     OpenChannel(exchange);
     return Status::Ok();
   }
-  const Result<std::uint64_t> number = door::NumberIn(request, "call", 0);
+  const Result<std::uint64_t> number = ports::ParseNumberParameter(request, "call", 0);
   CAIRN_RETURN_IF_ERROR(number.status());
   const CallId id{request.Parameter("channel").value_or(""), number.value()};
   if (!channels_.contains(id.first)) {
@@ -38,7 +38,7 @@ Status DevRelay::Serve(const net::http::ExchangePtr& exchange, const config::Clu
   if (const auto name = request.Parameter("node")) {
     const auto node = std::ranges::find(
         file.nodes, *name, [](const config::NodeAddress& each) { return std::to_string(each.id); });
-    if (node == file.nodes.end() || node->http_port == 0 || node->tls.any()) {
+    if (node == file.nodes.end() || node->http_port == 0 || node->tls.enabled()) {
       return Status::Usage("the cluster file has no such node with a plain http_port");
     }
     const int fd = calls_.size() < kMaxRelayedCalls && !calls_.contains(id)
@@ -59,7 +59,7 @@ Status DevRelay::Serve(const net::http::ExchangePtr& exchange, const config::Clu
 void DevRelay::OpenChannel(const net::http::ExchangePtr& exchange) {
   const std::string channel = std::to_string(system::RandomBits());
   channels_[channel] = exchange;
-  exchange->OnGone([this, channel] {
+  exchange->OnCancel([this, channel] {
     channels_.erase(channel);
     std::erase_if(calls_, [&](const auto& call) { return call.first.first == channel; });
   });
@@ -70,27 +70,28 @@ void DevRelay::Advance(const CallId& id) {
   Call& call = calls_.at(id);
   net::http::Exchange& channel = *channels_.at(id.first);
   const auto again = [this, id] { Advance(id); };
-  if (!channel.HasRoom()) {
-    call.pause = loop_->After(kFullChannelPause, again);
+  if (!channel.IsWritable()) {
+    call.retry_timer = loop_->After(kFullChannelRetryDelay, again);
     return;
   }
   std::array<char, 32 * 1024> chunk{};
-  const ssize_t moved =
+  const ssize_t transferred =
       call.unsent.empty()
           ? ::recv(call.socket.fd(), chunk.data(), chunk.size(), 0)
           : ::send(call.socket.fd(), call.unsent.data(), call.unsent.size(), MSG_NOSIGNAL);
-  if (moved == 0 || (moved < 0 && errno != EAGAIN)) {
+  if (transferred == 0 || (transferred < 0 && errno != EAGAIN)) {
     channel.Write(ChannelEvent({{"call", id.second}}));
     calls_.erase(id);
     return;
   }
-  if (const auto size = static_cast<std::size_t>(moved); moved > 0 && call.unsent.empty()) {
+  if (const auto size = static_cast<std::size_t>(transferred);
+      transferred > 0 && call.unsent.empty()) {
     channel.Write(
         ChannelEvent({{"call", id.second}, {"base64", text::Base64({chunk.data(), size})}}));
-  } else if (moved > 0) {
+  } else if (transferred > 0) {
     call.unsent.erase(0, size);
   }
-  using For = net::http::Watcher::For;
+  using For = net::http::FdMonitor::Event;
   call.socket.Wait(call.unsent.empty() ? For::kRead : For::kWrite, again);
 }
 

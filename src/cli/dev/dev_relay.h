@@ -29,9 +29,9 @@ class DevRelay {
   struct Call {
     Call(net::http::Loop* loop, int fd, std::string request)
         : socket(loop, fd), unsent(std::move(request)) {}
-    net::http::Watcher socket;
+    net::http::FdMonitor socket;
     std::string unsent;
-    net::http::Loop::Timer pause;
+    net::http::Loop::Timer retry_timer;
   };
 
   void OpenChannel(const net::http::ExchangePtr& exchange);

@@ -57,30 +57,30 @@ std::string BashValues(const OptionDoc& option) {
                                                       : CLI::detail::join(option.choices, " ");
 }
 
-std::string BashCases(const VerbDoc& verb) {
+std::string BashCases(const CommandDoc& command) {
   std::string options = "--help";
   std::string values;
-  for (const OptionDoc& option : verb.options) {
+  for (const OptionDoc& option : command.options) {
     for (const std::string& name : option.names) {
       options += " " + name;
       values += option.value.empty() ? "" : " [" + name + "]='" + BashValues(option) + "'";
     }
   }
   std::string argument;
-  for (const OptionDoc& each : verb.arguments) {
+  for (const OptionDoc& each : command.arguments) {
     argument = argument.empty() ? BashValues(each) : argument;
   }
-  std::string verbs;
+  std::string commands;
   std::string inner_cases;
-  for (const VerbDoc& inner : verb.verbs) {
-    verbs += (verbs.empty() ? "" : " ") + inner.name;
-    inner_cases += BashCases(inner);
+  for (const CommandDoc& subcommand : command.subcommands) {
+    commands += (commands.empty() ? "" : " ") + subcommand.name;
+    inner_cases += BashCases(subcommand);
   }
-  std::string pattern = "'" + verb.command + "'";
-  for (const std::string& alias : verb.aliases) {
-    pattern += " | '" + verb.command.substr(0, verb.command.rfind(' ') + 1) + alias + "'";
+  std::string pattern = "'" + command.full_name + "'";
+  for (const std::string& alias : command.aliases) {
+    pattern += " | '" + command.full_name.substr(0, command.full_name.rfind(' ') + 1) + alias + "'";
   }
-  return "    " + pattern + ")\n      verbs='" + verbs + "' argument='" + argument +
+  return "    " + pattern + ")\n      verbs='" + commands + "' argument='" + argument +
          "'\n      options='" + options + "'\n      values=(" + values + " ) ;;\n" + inner_cases;
 }
 
@@ -111,73 +111,75 @@ std::string ZshValue(const OptionDoc& option) {
                                                 : action);
 }
 
-std::string ZshFunctionName(const VerbDoc& verb) {
-  std::string name = "_" + verb.command;
+std::string ZshFunctionName(const CommandDoc& command) {
+  std::string name = "_" + command.full_name;
   std::ranges::replace(name, ' ', '_');
   return name;
 }
 
 /// Returns the end of the _arguments call for a command with subcommands, and the dispatch to them.
-std::string ZshVerbChoice(const VerbDoc& verb) {
+std::string ZshSubcommandDispatch(const CommandDoc& command) {
   std::string listed;
   std::string cases;
-  for (const VerbDoc& inner : verb.verbs) {
-    listed += "\n        '" + inner.name + ":" + ZshEscaped(inner.summary, "\\") + "'";
-    cases += "        " + inner.name;
-    for (const std::string& alias : inner.aliases) {
+  for (const CommandDoc& subcommand : command.subcommands) {
+    listed += "\n        '" + subcommand.name + ":" + ZshEscaped(subcommand.summary, "\\") + "'";
+    cases += "        " + subcommand.name;
+    for (const std::string& alias : subcommand.aliases) {
       cases += " | " + alias;
     }
     // The arguments of help are command names.
-    cases += inner.Path() == "help"
+    cases += subcommand.Path() == "help"
                  ? ") if [[ $words[2] == -* ]]; then _cairn_help; else _cairn; fi"
-                 : ") " + ZshFunctionName(inner);
+                 : ") " + ZshFunctionName(subcommand);
     cases += " && result=0 ;;\n";
   }
-  const std::string own = verb.arguments.empty() ? " " : ZshAction(verb.arguments.front());
+  const std::string own_action =
+      command.arguments.empty() ? " " : ZshAction(command.arguments.front());
   return " \\\n    '1: :->verb' '*:: :->rest' && result=0\n  case $state in\n    verb)\n"
          "      local -a verbs=(" +
          listed + ")\n      _describe verb verbs && result=0\n" +
-         (own.starts_with('_') ? "      " + own + " && result=0\n" : "") +
+         (own_action.starts_with('_') ? "      " + own_action + " && result=0\n" : "") +
          "      ;;\n    rest)\n      case $words[1] in\n" + cases + "      esac ;;\n  esac\n";
 }
 
-std::string ZshFunctions(const VerbDoc& verb) {
-  std::string script = "\n" + ZshFunctionName(verb) +
+std::string ZshFunctions(const CommandDoc& command) {
+  std::string script = "\n" + ZshFunctionName(command) +
                        "() {\n  local curcontext=$curcontext state state_descr line result=1\n"
                        "  local -A opt_args\n  _arguments -C -S '--help[print the help]'";
-  for (const OptionDoc& option : verb.options) {
+  for (const OptionDoc& option : command.options) {
     for (const std::string& name : option.names) {
-      const bool valued = !option.value.empty();
+      const bool has_value = !option.value.empty();
       script += std::string(" \\\n    '") + (option.repeats ? "*" : "") + name +
-                (valued && name.starts_with("--") ? "=" : "") + "[" +
-                ZshEscaped(option.text, "\\[]:") + "]" + (valued ? ZshValue(option) : "") + "'";
+                (has_value && name.starts_with("--") ? "=" : "") + "[" +
+                ZshEscaped(option.text, "\\[]:") + "]" + (has_value ? ZshValue(option) : "") + "'";
     }
   }
-  if (verb.verbs.empty()) {
-    for (const OptionDoc& argument : verb.arguments) {
+  if (command.subcommands.empty()) {
+    for (const OptionDoc& argument : command.arguments) {
       script +=
           std::string(" \\\n    '") + (argument.repeats ? "*" : "") + ZshValue(argument) + "'";
     }
   }
-  script += (verb.verbs.empty() ? " && result=0\n" : ZshVerbChoice(verb)) + "  return result\n}\n";
-  for (const VerbDoc& inner : verb.verbs) {
-    script += ZshFunctions(inner);
+  script += (command.subcommands.empty() ? " && result=0\n" : ZshSubcommandDispatch(command)) +
+            "  return result\n}\n";
+  for (const CommandDoc& subcommand : command.subcommands) {
+    script += ZshFunctions(subcommand);
   }
   return script;
 }
 
 }  // namespace
 
-std::string BashCompletion(const VerbDoc& program) {
+std::string BashCompletion(const CommandDoc& root) {
   return "# Completion of cairn for bash, from `cairn help --completion bash`.\n\n"
          "_cairn_verb() {\n  case $1 in\n" +
-         BashCases(program) + "    *) verbs= argument= options= values=() ;;\n  esac\n}\n" +
+         BashCases(root) + "    *) verbs= argument= options= values=() ;;\n  esac\n}\n" +
          kBashCompleter;
 }
 
-std::string ZshCompletion(const VerbDoc& program) {
+std::string ZshCompletion(const CommandDoc& root) {
   return "#compdef cairn\n# Completion of cairn for zsh, from `cairn help --completion zsh`.\n" +
-         ZshFunctions(program) +
+         ZshFunctions(root) +
          "\nif [[ $funcstack[1] == _cairn ]]; then\n  _cairn \"$@\"\nelse\n"
          "  compdef _cairn cairn\nfi\n";
 }

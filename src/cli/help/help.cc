@@ -6,29 +6,29 @@
 #include <memory>
 #include <system_error>
 
+#include "cli/command.h"
 #include "cli/help/completion.h"
 #include "cli/help/help_text.h"
 #include "cli/help/man_pages.h"
 #include "cli/usage.h"
-#include "cli/verb.h"
 
 namespace cairn::cli {
 namespace {
 
-struct HelpWords {
-  std::vector<std::string> verbs;
+struct HelpArgs {
+  std::vector<std::string> commands;
   std::string man;
   std::string shell;
 };
 
-Status WriteManPages(const VerbDoc& program, const std::filesystem::path& directory) {
+Status WriteManPages(const CommandDoc& root, const std::filesystem::path& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error) {
     return Status::Other("can't create the directory " + directory.string() + ": " +
                          error.message());
   }
-  for (const auto& [name, page] : ManPages(program)) {
+  for (const auto& [name, page] : ManPages(root)) {
     std::ofstream file(directory / name);
     file << page;
     file.close();
@@ -40,50 +40,51 @@ Status WriteManPages(const VerbDoc& program, const std::filesystem::path& direct
   return {};
 }
 
-Status PrintHelp(const VerbDoc& program, const HelpWords& words, std::ostream& out) {
-  if (!words.man.empty()) {
-    return WriteManPages(program, words.man);
+Status PrintHelp(const CommandDoc& root, const HelpArgs& args, std::ostream& out) {
+  if (!args.man.empty()) {
+    return WriteManPages(root, args.man);
   }
-  if (!words.shell.empty()) {
-    out << (words.shell == "bash" ? BashCompletion(program) : ZshCompletion(program));
+  if (!args.shell.empty()) {
+    out << (args.shell == "bash" ? BashCompletion(root) : ZshCompletion(root));
     return {};
   }
-  const VerbDoc* verb = &program;
-  for (const std::string& word : words.verbs) {
-    if (verb->verbs.empty()) {
+  const CommandDoc* command = &root;
+  for (const std::string& word : args.commands) {
+    if (command->subcommands.empty()) {
       break;  // The rest are arguments, as in `cairn help put KEY`.
     }
-    if (verb->FindVerb(word) == nullptr) {
-      return Status::Usage(NoSuchVerb(*verb, word));
+    if (command->FindSubcommand(word) == nullptr) {
+      return Status::Usage(UnknownCommandMessage(*command, word));
     }
-    verb = verb->FindVerb(word);
+    command = command->FindSubcommand(word);
   }
-  out << HelpText(*verb);
+  out << HelpText(*command);
   return {};
 }
 
 }  // namespace
 
 void AddHelp(CLI::App* app, int* exit_code, const Streams& streams) {
-  const auto words = std::make_shared<HelpWords>();
+  const auto args = std::make_shared<HelpArgs>();
   CLI::App* help =
       app->add_subcommand("help", "List the commands, or show the options of a command");
-  CLI::Option* verbs = help->add_option("NAME", words->verbs, "the command to explain");
-  CLI::Option* man = help->add_option("--man", words->man, "write the man pages into DIR")
+  CLI::Option* commands = help->add_option("NAME", args->commands, "the command to explain");
+  CLI::Option* man = help->add_option("--man", args->man, "write the man pages into DIR")
                          ->check(NotEmpty("name a directory"))
                          ->type_name("DIR")
-                         ->excludes(verbs);
-  help->add_option("--completion", words->shell, "print the completion script for this shell")
+                         ->excludes(commands);
+  help->add_option("--completion", args->shell, "print the completion script for this shell")
       ->check(CLI::IsMember({"bash", "zsh"}))
-      ->excludes(verbs, man);
+      ->excludes(commands, man);
   help->callback([=] {
-    const Status status = PrintHelp(DescribeProgram(*app), *words, *streams.out);
-    *exit_code = status.ok() ? Written(streams, Code::kOk) : Refuse(streams, false, "help", status);
+    const Status status = PrintHelp(DescribeApp(*app), *args, *streams.out);
+    *exit_code = status.ok() ? FinishOutput(streams, Code::kOk)
+                             : ReportError(streams, false, "help", status);
   });
 
   app->add_subcommand("version", "Print the version of this program")->callback([=] {
     *streams.out << app->version() << "\n";
-    *exit_code = Written(streams, Code::kOk);
+    *exit_code = FinishOutput(streams, Code::kOk);
   });
 }
 

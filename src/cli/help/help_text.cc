@@ -3,42 +3,42 @@
 #include <algorithm>
 #include <sstream>
 
-#include "cli/help/verb_table.h"
+#include "cli/help/command_table.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kHelpColumns = 80;
 /// A longer label gets a line of its own.
-constexpr std::size_t kLongestHelpLabel = 22;
+constexpr std::size_t kMaxHelpLabelWidth = 22;
 
 /// Appends `text` to `line` and wraps it. Further lines are aligned with the start of `text`.
-std::string WrappedBehind(std::string line, const std::string& text) {
+std::string AppendWrapped(std::string line, const std::string& text) {
   const std::size_t indent = line.size();
-  std::string done;
+  std::string wrapped;
   std::istringstream words(text);
   for (std::string word; words >> word;) {
     if (line.size() > indent && line.size() + 1 + word.size() > kHelpColumns) {
-      done += line + "\n";
+      wrapped += line + "\n";
       line.assign(indent, ' ');
     }
     line += (line.size() > indent ? " " : "") + word;
   }
-  return done + line + "\n";
+  return wrapped + line + "\n";
 }
 
 std::string HelpRow(const std::string& label, std::size_t width, const std::string& text) {
   const bool fits = label.size() <= width;
   std::string line = fits ? "  " + label : "";
   line.resize(width + 4, ' ');
-  return (fits ? "" : "  " + label + "\n") + WrappedBehind(line, text);
+  return (fits ? "" : "  " + label + "\n") + AppendWrapped(line, text);
 }
 
 std::string OptionRows(const char* title, const std::vector<OptionDoc>& options) {
   std::size_t width = 0;
   for (const OptionDoc& option : options) {
     const std::size_t size = option.Label().size();
-    width = std::max(width, size <= kLongestHelpLabel ? size : 0);
+    width = std::max(width, size <= kMaxHelpLabelWidth ? size : 0);
   }
   std::string rows = options.empty() ? "" : std::string("\n") + title + ":\n";
   for (const OptionDoc& option : options) {
@@ -59,19 +59,19 @@ std::string CommonCommandRows() {
   return rows;
 }
 
-std::string VerbRows(const std::vector<VerbDoc>& verbs, bool with_examples) {
+std::string CommandRows(const std::vector<CommandDoc>& commands, bool with_examples) {
   std::size_t width = 0;
-  for (const VerbDoc& verb : verbs) {
-    width = std::max(width, verb.name.size());
+  for (const CommandDoc& command : commands) {
+    width = std::max(width, command.name.size());
   }
   std::string rows;
   std::string last_title;
-  for (const VerbDoc& verb : verbs) {
-    const std::string title = verb.group.empty() ? "Commands" : verb.group;
+  for (const CommandDoc& command : commands) {
+    const std::string title = command.group.empty() ? "Commands" : command.group;
     rows += title == last_title ? "" : "\n" + title + ":\n";
     last_title = title;
-    rows += HelpRow(verb.name, width, verb.summary);
-    if (const std::string example = verb.FirstExample(); with_examples && !example.empty()) {
+    rows += HelpRow(command.name, width, command.summary);
+    if (const std::string example = command.FirstExample(); with_examples && !example.empty()) {
       rows += std::string(width + 6, ' ') + "$ " + example + "\n";
     }
   }
@@ -80,30 +80,30 @@ std::string VerbRows(const std::vector<VerbDoc>& verbs, bool with_examples) {
 
 }  // namespace
 
-std::string UsageText(const VerbDoc& verb) {
-  return "Usage: " + CLI::detail::join(verb.Usages(), "\n       ") + "\n";
+std::string UsageText(const CommandDoc& command) {
+  return "Usage: " + CLI::detail::join(command.Usages(), "\n       ") + "\n";
 }
 
-std::string HelpText(const VerbDoc& verb) {
-  const bool is_program = verb.Path().empty();
-  std::string text = WrappedBehind("", verb.summary + ".") + "\n" + UsageText(verb);
-  if (!verb.aliases.empty()) {
-    text += "Alias: " + CLI::detail::join(verb.aliases, ", ") + "\n";
+std::string HelpText(const CommandDoc& command) {
+  const bool is_root = command.Path().empty();
+  std::string text = AppendWrapped("", command.summary + ".") + "\n" + UsageText(command);
+  if (!command.aliases.empty()) {
+    text += "Alias: " + CLI::detail::join(command.aliases, ", ") + "\n";
   }
-  text += is_program ? CommonCommandRows() : "";
-  text += OptionRows("Arguments", verb.arguments) + VerbRows(verb.verbs, !is_program) +
-          OptionRows(is_program ? "Common options, before or after the command" : "Options",
-                     verb.options);
-  std::istringstream notes(verb.notes.empty() ? "" : "\n" + verb.notes);
+  text += is_root ? CommonCommandRows() : "";
+  text += OptionRows("Arguments", command.arguments) + CommandRows(command.subcommands, !is_root) +
+          OptionRows(is_root ? "Common options, before or after the command" : "Options",
+                     command.options);
+  std::istringstream notes(command.notes.empty() ? "" : "\n" + command.notes);
   for (std::string line; std::getline(notes, line);) {
-    text += line.starts_with(' ') ? line + "\n" : WrappedBehind("", line);
+    text += line.starts_with(' ') ? line + "\n" : AppendWrapped("", line);
   }
-  text += verb.examples.empty() ? "" : "\nExamples:\n";
-  for (const std::string& example : verb.examples) {
+  text += command.examples.empty() ? "" : "\nExamples:\n";
+  for (const std::string& example : command.examples) {
     text += "  $ " + example + "\n";
   }
-  if (!verb.verbs.empty()) {
-    text += "\n`cairn help " + (is_program ? "" : verb.Path() + " ") +
+  if (!command.subcommands.empty()) {
+    text += "\n`cairn help " + (is_root ? "" : command.Path() + " ") +
             "COMMAND` shows the arguments and options of a command.\n";
   }
   return text;

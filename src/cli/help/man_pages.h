@@ -4,11 +4,11 @@
 #include <map>
 #include <string>
 
-#include "cli/help/verb_doc.h"
+#include "cli/help/command_doc.h"
 
 namespace cairn::cli {
 
 /// Returns the pages by file name: cairn.1, and cairn-COMMAND.1 for each top-level command.
-[[nodiscard]] std::map<std::string, std::string> ManPages(const VerbDoc& program);
+[[nodiscard]] std::map<std::string, std::string> ManPages(const CommandDoc& root);
 
 }  // namespace cairn::cli

@@ -9,28 +9,29 @@
 namespace cairn::load {
 namespace {
 
-constexpr std::size_t kKeptBits = 8;
-constexpr std::size_t kPerPower = std::size_t{1} << (kKeptBits - 1);
-constexpr std::size_t kBuckets = (64 - kKeptBits + 2) * kPerPower;
+constexpr std::size_t kSignificantBits = 8;
+constexpr std::size_t kBucketsPerPowerOfTwo = std::size_t{1} << (kSignificantBits - 1);
+constexpr std::size_t kBuckets = (64 - kSignificantBits + 2) * kBucketsPerPowerOfTwo;
 
 }  // namespace
 
 Histogram::Histogram() : buckets_(kBuckets, 0) {}
 
-std::size_t Histogram::BucketOf(std::uint64_t value) {
+std::size_t Histogram::BucketIndex(std::uint64_t value) {
   const auto bits = static_cast<std::size_t>(std::bit_width(value));
-  const std::size_t cut = bits > kKeptBits ? bits - kKeptBits : 0;
-  return cut * kPerPower + (value >> cut);
+  const std::size_t shift = bits > kSignificantBits ? bits - kSignificantBits : 0;
+  return shift * kBucketsPerPowerOfTwo + (value >> shift);
 }
 
-std::uint64_t Histogram::LargestIn(std::size_t bucket) {
-  const std::size_t cut = bucket < 2 * kPerPower ? 0 : bucket / kPerPower - 1;
-  const std::uint64_t kept = bucket - cut * kPerPower;
-  return (kept << cut) + ((std::uint64_t{1} << cut) - 1);
+std::uint64_t Histogram::BucketUpperBound(std::size_t bucket) {
+  const std::size_t shift =
+      bucket < 2 * kBucketsPerPowerOfTwo ? 0 : bucket / kBucketsPerPowerOfTwo - 1;
+  const std::uint64_t mantissa = bucket - shift * kBucketsPerPowerOfTwo;
+  return (mantissa << shift) + ((std::uint64_t{1} << shift) - 1);
 }
 
 void Histogram::Record(std::uint64_t value) {
-  ++buckets_[BucketOf(value)];
+  ++buckets_[BucketIndex(value)];
   ++count_;
   max_ = std::max(max_, value);
   sum_ += static_cast<double>(value);
@@ -47,7 +48,7 @@ std::uint64_t Histogram::Percentile(double percent) const {
   for (std::size_t bucket = 0; bucket < buckets_.size(); ++bucket) {
     seen += buckets_[bucket];
     if (seen >= rank) {
-      return std::min(LargestIn(bucket), max_);
+      return std::min(BucketUpperBound(bucket), max_);
     }
   }
   return max_;

@@ -24,8 +24,8 @@ class Histogram {
   [[nodiscard]] std::uint64_t Percentile(double percent) const;
 
  private:
-  static std::size_t BucketOf(std::uint64_t value);
-  static std::uint64_t LargestIn(std::size_t bucket);
+  static std::size_t BucketIndex(std::uint64_t value);
+  static std::uint64_t BucketUpperBound(std::size_t bucket);
 
   std::vector<std::uint64_t> buckets_;
   std::uint64_t count_ = 0;

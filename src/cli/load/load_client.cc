@@ -13,23 +13,23 @@ constexpr unsigned kIndexBits = 16;
 }  // namespace
 
 LoadClient::LoadClient(std::uint32_t index, std::function<std::uint64_t()> random)
-    : index_(index), session_(std::move(random), ops::Session::Base::kByDriver) {
+    : index_(index), session_(std::move(random), ops::Session::BaseSource::kByDriver) {
   CAIRN_CHECK(index < kMaxLoadClients, "a call's id has room for the client's index");
 }
 
-void LoadClient::Begin(const LoadOperation& operation, LoadWork* work, Micros due, Micros now) {
+void LoadClient::Begin(const LoadOperation& operation, Workload* workload, Micros due, Micros now) {
   CAIRN_CHECK(!busy_, "a client has one operation open at a time");
   busy_ = true;
   is_write_ = operation.is_write;
   due_ = due;
-  began_ = now;
+  started_at_ = now;
   first_call_ = calls_ + 1;
   transmissions_ = 0;
-  hint_ = 0;
-  pause = 0;
-  followed = false;
+  leader_hint_ = 0;
+  backoff = 0;
+  followed_hint = false;
   if (!is_write_) {
-    LoadWork::SetKey(operation.number, &std::get<api::Read>(read_).key);
+    Workload::SetKey(operation.key_index, &std::get<api::Read>(read_).key);
     return;
   }
   // Reuse the buffers of the previous put.
@@ -38,10 +38,10 @@ void LoadClient::Begin(const LoadOperation& operation, LoadWork* work, Micros du
   request.op = Op::kPut;
   request.key = std::move(last.key);
   request.value = std::move(last.value);
-  LoadWork::SetKey(operation.number, &request.key);
-  work->SetValue(request.key, &request.value);
+  Workload::SetKey(operation.key_index, &request.key);
+  workload->SetValue(request.key, &request.value);
   write_.emplace(&session_, std::move(request));
-  const bool numbered = write_->Number(now);
+  const bool numbered = write_->AssignSequence(now);
   CAIRN_CHECK(numbered, "the only open write of a session waits for no other");
 }
 
@@ -51,10 +51,10 @@ bool LoadClient::Transmit(client::Transport* transport, Slot decided, Micros now
   if (!is_write_) {
     return transport->Send(id, read_).ok();
   }
-  write_->Stamp(decided);
+  write_->StampBase(decided);
   const bool sent = transport->Send(id, write_->call()).ok();
   if (sent) {
-    write_->Sent(now);
+    write_->OnSent(now);
   }
   return sent;
 }
@@ -73,30 +73,30 @@ std::optional<std::uint32_t> LoadClient::IndexOf(std::uint64_t call_id) {
   return static_cast<std::uint32_t>(call_id & (kMaxLoadClients - 1));
 }
 
-LoadClient::Verdict LoadClient::Take(const api::ClientReply& reply) {
+LoadClient::ReplyAction LoadClient::HandleReply(const api::ClientReply& reply) {
   const std::uint64_t call = reply.id >> kIndexBits;
   if (!busy_ || call < first_call_ || call > calls_) {
-    return Verdict::kStray;
+    return ReplyAction::kIgnore;
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (answer == nullptr) {
     outcome_ = Code::kOther;
-    return Verdict::kSettled;
+    return ReplyAction::kFinish;
   }
-  hint_ = answer->leader;
+  leader_hint_ = answer->leader;
   if (is_write_) {
-    write_->Take(*answer);
+    write_->OnReply(*answer);
   }
-  if (is_write_ ? !write_->ended() : !api::Transmissions(false).Settles(*answer)) {
-    return call == calls_ ? Verdict::kAgain : Verdict::kStray;
+  if (is_write_ ? !write_->ended() : !api::Transmissions(false).RecordAnswer(*answer)) {
+    return call == calls_ ? ReplyAction::kRetry : ReplyAction::kIgnore;
   }
-  outcome_ = Settle(*answer);
-  return Verdict::kSettled;
+  outcome_ = CheckAnswer(*answer);
+  return ReplyAction::kFinish;
 }
 
-Code LoadClient::Settle(const api::Answer& answer) const {
+Code LoadClient::CheckAnswer(const api::Answer& answer) const {
   if (answer.code == Code::kOk && !is_write_ &&
-      !LoadWork::Belongs(std::get<api::Read>(read_).key, answer.value)) {
+      !Workload::ValueMatchesKey(std::get<api::Read>(read_).key, answer.value)) {
     return Code::kIntegrity;
   }
   return answer.code;

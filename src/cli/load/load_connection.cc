@@ -2,13 +2,13 @@
 
 #include <utility>
 
-#include "client/link/outcome_tracker.h"
+#include "client/link/outcome.h"
 
 namespace cairn::load {
 namespace {
 
-constexpr Micros kHelloAgain = 500'000;
-constexpr Micros kQuickAnswer = 50'000;
+constexpr Micros kHelloInterval = 500'000;
+constexpr Micros kProgressCheckDelay = 50'000;
 
 }  // namespace
 
@@ -18,27 +18,28 @@ LoadConnection::LoadConnection(config::NodeAddress address,
 
 void LoadConnection::Tick(Micros now) {
   // One check is not enough: a connection with a full queue appears to be down.
-  missed_ = transport_->Connected() ? 0 : missed_ + 1;
-  if (open > 0 && now > heard_at_ + kQuickAnswer) {  // Saves a system call if replies come quickly.
+  missed_ticks_ = transport_->Connected() ? 0 : missed_ticks_ + 1;
+  if (in_flight > 0 &&
+      now > last_reply_at_ + kProgressCheckDelay) {  // Saves a system call if replies come quickly.
     progress_at_ = transport_->ProgressAt().value_or(0);
   }
-  if (!standing()) {
-    trusted_ = false;
+  if (!is_alive()) {
+    ready_ = false;
     next_hello_ = 0;
-  } else if (missed_ == 0 && !trusted_ && now >= next_hello_ &&
+  } else if (missed_ticks_ == 0 && !ready_ && now >= next_hello_ &&
              transport_->Send(kHelloId, api::Hello{}).ok()) {
-    next_hello_ = now + kHelloAgain;
+    next_hello_ = now + kHelloInterval;
   }
 }
 
-void LoadConnection::Greeted(const api::Welcome& welcome) {
+void LoadConnection::OnWelcome(const api::Welcome& welcome) {
   refusal_ = client::CheckWelcome(address_, welcome);
-  trusted_ = refusal_.ok();
+  ready_ = refusal_.ok();
 }
 
-void LoadConnection::Refused(Status why) {
-  refusal_ = std::move(why);
-  trusted_ = false;
+void LoadConnection::OnRefusal(Status reason) {
+  refusal_ = std::move(reason);
+  ready_ = false;
 }
 
 }  // namespace cairn::load

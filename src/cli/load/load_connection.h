@@ -19,28 +19,28 @@ class LoadConnection {
   /// Checks the connection, and sends a Hello if the connection is up but not ready.
   void Tick(Micros now);
   /// Makes the connection ready if the Welcome comes from the expected node.
-  void Greeted(const api::Welcome& welcome);
+  void OnWelcome(const api::Welcome& welcome);
   /// Records that the node refuses this client, or is not the expected node.
-  void Refused(Status why);
+  void OnRefusal(Status reason);
   /// Returns the reason for the last refusal, or OK if the node has accepted this client since.
   [[nodiscard]] const Status& refusal() const { return refusal_; }
-  void Silent() { trusted_ = false; }
+  void OnTimeout() { ready_ = false; }
   /// Disables the connection permanently, because its node was removed or has moved.
   void Retire() { retired_ = true; }
   [[nodiscard]] bool retired() const { return retired_; }
-  void Heard(Micros now) { heard_at_ = now; }
-  [[nodiscard]] Micros heard_at() const { return heard_at_; }
+  void OnReply(Micros now) { last_reply_at_ = now; }
+  [[nodiscard]] Micros last_reply_at() const { return last_reply_at_; }
   /// Returns the time at which a slow transfer last advanced.
   [[nodiscard]] Micros progress_at() const { return progress_at_; }
 
   // The generator manages these fields.
-  std::size_t open = 0;               ///< Clients that wait for a reply on this connection.
-  std::deque<std::uint32_t> waiting;  ///< Clients that wait to send. Entries may be obsolete.
+  std::size_t in_flight = 0;        ///< Clients that wait for a reply on this connection.
+  std::deque<std::uint32_t> queue;  ///< Clients that wait to send. Entries may be obsolete.
 
   /// Returns true if a call that is sent now will probably be answered.
-  [[nodiscard]] bool trusted() const { return trusted_ && !retired_; }
+  [[nodiscard]] bool is_ready() const { return ready_ && !retired_; }
   /// Returns false once it is certain that earlier calls will not be answered.
-  [[nodiscard]] bool standing() const { return missed_ < 2; }
+  [[nodiscard]] bool is_alive() const { return missed_ticks_ < 2; }
   [[nodiscard]] NodeId node() const { return address_.id; }
   [[nodiscard]] const config::NodeAddress& address() const { return address_; }
   [[nodiscard]] client::Transport* transport() const { return transport_.get(); }
@@ -48,12 +48,12 @@ class LoadConnection {
  private:
   config::NodeAddress address_;
   std::unique_ptr<client::Transport> transport_;
-  bool trusted_ = false;
+  bool ready_ = false;
   bool retired_ = false;
   Status refusal_;
   Micros next_hello_ = 0;
-  int missed_ = 0;  // Consecutive ticks without a connection.
-  Micros heard_at_ = 0;
+  int missed_ticks_ = 0;  // Consecutive ticks without a connection.
+  Micros last_reply_at_ = 0;
   Micros progress_at_ = 0;
 };
 

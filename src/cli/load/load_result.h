@@ -30,23 +30,23 @@ struct LoadResult {
   std::size_t connections = 0;  ///< Connections that were ready at the start.
 
   [[nodiscard]] double Throughput() const;  ///< Operations per second.
-  [[nodiscard]] std::uint64_t Errors() const;
+  [[nodiscard]] std::uint64_t ErrorCount() const;
   /// Returns kOk if there was no error.
-  [[nodiscard]] Code WorstError() const;
+  [[nodiscard]] Code MostFrequentError() const;
 };
 
 class LoadRecorder {
  public:
   LoadRecorder(Micros begin, Micros end) : begin_(begin), end_(end), last_success_(begin) {}
 
-  void Succeeded(Micros due, Micros now);
-  void Failed(Code code, Micros due, Micros now);
-  void NotFound(Micros now);
-  void Retried(Micros now);
+  void RecordSuccess(Micros due, Micros now);
+  void RecordFailure(Code code, Micros due, Micros now);
+  void RecordNotFound(Micros now);
+  void RecordRetry(Micros now);
   /// Records an operation that was due but had not started when the run ended.
-  void NotBegun(Micros due);
+  void RecordNotStarted(Micros due);
   /// Sets the end of the measured interval, if that was not known at the start.
-  void EndAt(Micros end) { end_ = end; }
+  void SetEnd(Micros end) { end_ = end; }
 
   [[nodiscard]] Micros end() const { return end_; }
   /// Returns the number of all successes, including those of the warm-up.
@@ -55,7 +55,7 @@ class LoadRecorder {
   [[nodiscard]] LoadResult Finish();
 
  private:
-  [[nodiscard]] bool Measured(Micros time) const { return time >= begin_ && time < end_; }
+  [[nodiscard]] bool IsMeasured(Micros time) const { return time >= begin_ && time < end_; }
 
   Micros begin_;
   Micros end_;

@@ -8,7 +8,7 @@
 namespace cairn::load {
 namespace {
 
-struct Figures {
+struct RowStats {
   double throughput = 0;
   std::array<double, 4> times{};  // p50, p99, p99.9, max, in milliseconds
   double errors = 0;
@@ -18,81 +18,82 @@ struct Figures {
 double Milliseconds(Micros time) { return static_cast<double>(time) / 1e3; }
 double Seconds(Micros time) { return static_cast<double>(time) / 1e6; }
 
-Figures FiguresOf(const BenchRun& run) {
+RowStats ComputeRowStats(const BenchRun& run) {
   const Histogram& latency = run.result.latency;
   return {run.result.Throughput(),
           {Milliseconds(latency.Percentile(50)), Milliseconds(latency.Percentile(99)),
            Milliseconds(latency.Percentile(99.9)), Milliseconds(latency.max())},
-          static_cast<double>(run.result.Errors()),
+          static_cast<double>(run.result.ErrorCount()),
           run.cpu};
 }
 
-std::string Row(const BenchRun& run, const std::string& number, const Figures& figures) {
+std::string FormatRow(const BenchRun& run, const std::string& number, const RowStats& stats) {
   std::array<char, 256> text{};
   std::snprintf(text.data(), text.size(),
                 "%-4s %7u %6zu %6s %10.0f %9.3f %9.3f %9.3f %9.3f %8.0f %5.2f\n", run.op.c_str(),
-                run.options.clients, run.options.connections, number.c_str(), figures.throughput,
-                figures.times[0], figures.times[1], figures.times[2], figures.times[3],
-                figures.errors, figures.cpu);
+                run.options.clients, run.options.connections, number.c_str(), stats.throughput,
+                stats.times[0], stats.times[1], stats.times[2], stats.times[3], stats.errors,
+                stats.cpu);
   return text.data();
 }
 
-double Median(const std::vector<Figures>& rows, const std::function<double(const Figures&)>& of) {
+double Median(const std::vector<RowStats>& rows,
+              const std::function<double(const RowStats&)>& column) {
   std::vector<double> values;
   values.reserve(rows.size());
-  for (const Figures& row : rows) {
-    values.push_back(of(row));
+  for (const RowStats& row : rows) {
+    values.push_back(column(row));
   }
   std::ranges::sort(values);
   const std::size_t middle = values.size() / 2;
   return values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
 }
 
-std::string Count(std::uint64_t count, const char* one, const char* many) {
-  return std::to_string(count) + " " + (count == 1 ? one : many);
+std::string Pluralize(std::uint64_t count, const char* singular, const char* plural) {
+  return std::to_string(count) + " " + (count == 1 ? singular : plural);
 }
 
 }  // namespace
 
-std::string BenchHeading() {
+std::string FormatBenchHeading() {
   return "op   clients  conns    run      ops/s    p50 ms    p99 ms  p99.9 ms    max ms   errors "
          "  cpu\n";
 }
 
-std::string BenchRow(const BenchRun& run) {
-  return Row(run, std::to_string(run.number), FiguresOf(run));
+std::string FormatBenchRow(const BenchRun& run) {
+  return FormatRow(run, std::to_string(run.number), ComputeRowStats(run));
 }
 
-std::string BenchMedian(const std::vector<BenchRun>& runs) {
-  std::vector<Figures> rows;
+std::string FormatBenchMedian(const std::vector<BenchRun>& runs) {
+  std::vector<RowStats> rows;
   rows.reserve(runs.size());
-  std::ranges::transform(runs, std::back_inserter(rows), FiguresOf);
-  Figures median;
-  median.throughput = Median(rows, [](const Figures& row) { return row.throughput; });
+  std::ranges::transform(runs, std::back_inserter(rows), ComputeRowStats);
+  RowStats median;
+  median.throughput = Median(rows, [](const RowStats& row) { return row.throughput; });
   for (std::size_t i = 0; i < median.times.size(); ++i) {
-    median.times[i] = Median(rows, [i](const Figures& row) { return row.times[i]; });
+    median.times[i] = Median(rows, [i](const RowStats& row) { return row.times[i]; });
   }
-  median.errors = Median(rows, [](const Figures& row) { return row.errors; });
-  median.cpu = Median(rows, [](const Figures& row) { return row.cpu; });
-  return Row(runs.front(), "median", median);
+  median.errors = Median(rows, [](const RowStats& row) { return row.errors; });
+  median.cpu = Median(rows, [](const RowStats& row) { return row.cpu; });
+  return FormatRow(runs.front(), "median", median);
 }
 
-std::string BenchRemarks(const BenchRun& run) {
+std::string FormatBenchRemarks(const BenchRun& run) {
   const LoadResult& result = run.result;
   std::string text;
   for (const auto& [code, count] : result.errors) {
-    text +=
-        Count(count, "operation", "operations") + " failed: " + std::string(CodeName(code)) + "\n";
+    text += Pluralize(count, "operation", "operations") +
+            " failed: " + std::string(CodeName(code)) + "\n";
   }
   if (result.retries > 0) {
-    text += Count(result.retries, "transmission was", "transmissions were") + " repeated\n";
+    text += Pluralize(result.retries, "transmission was", "transmissions were") + " repeated\n";
   }
   if (result.not_found > 0) {
-    text += Count(result.not_found, "read", "reads") +
+    text += Pluralize(result.not_found, "read", "reads") +
             " found no key; --fill puts every key of the key space first\n";
   }
   if (result.late > 0) {
-    text += Count(result.late, "operation was", "operations were") +
+    text += Pluralize(result.late, "operation was", "operations were") +
             " due but never begun: the rate is too high for the cluster or for these clients\n";
   }
   if (result.connections < run.options.connections) {
@@ -136,7 +137,7 @@ text::Json BenchJson(const BenchRun& run) {
   return json;
 }
 
-std::string BenchProgress(const BenchRun& run, const LoadProgress& progress) {
+std::string FormatBenchProgress(const BenchRun& run, const LoadProgress& progress) {
   std::array<char, 200> text{};
   std::string total;
   if (progress.total > 0) {

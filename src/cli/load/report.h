@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/text/json.h"
-#include "cli/load/load.h"
+#include "cli/load/load_generator.h"
 
 namespace cairn::load {
 
@@ -19,13 +19,13 @@ struct BenchRun {
 };
 
 /// The heading and each row are one line that ends in a newline.
-[[nodiscard]] std::string BenchHeading();
-[[nodiscard]] std::string BenchRow(const BenchRun& run);
+[[nodiscard]] std::string FormatBenchHeading();
+[[nodiscard]] std::string FormatBenchRow(const BenchRun& run);
 /// Returns a row with the median of each column. Requires: `runs` is not empty.
-[[nodiscard]] std::string BenchMedian(const std::vector<BenchRun>& runs);
+[[nodiscard]] std::string FormatBenchMedian(const std::vector<BenchRun>& runs);
 /// Returns a line for each problem that the row does not show: errors by kind, retries, reads that
 /// found no key, operations that never started, and missing connections. May be empty.
-[[nodiscard]] std::string BenchRemarks(const BenchRun& run);
+[[nodiscard]] std::string FormatBenchRemarks(const BenchRun& run);
 
 /// Returns an object with the fields op, clients, connections, nodes, rate, keys, value_size,
 /// warmup, seconds, run, operations, throughput, p50_us, p90_us, p99_us, p999_us, max_us, mean_us,
@@ -33,6 +33,6 @@ struct BenchRun {
 [[nodiscard]] text::Json BenchJson(const BenchRun& run);
 
 /// Returns the progress line, without a newline.
-[[nodiscard]] std::string BenchProgress(const BenchRun& run, const LoadProgress& progress);
+[[nodiscard]] std::string FormatBenchProgress(const BenchRun& run, const LoadProgress& progress);
 
 }  // namespace cairn::load

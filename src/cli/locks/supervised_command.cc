@@ -18,15 +18,15 @@
 #include <sstream>
 
 #include "base/system/clock.h"
-#include "cli/locks/end_signal.h"
+#include "cli/locks/interrupt.h"
 
 namespace cairn::cli {
 namespace {
 
 /// How often the supervisor checks the deadline and its parent.
-constexpr timespec kSupervisorLooks = {0, 20'000'000};
+constexpr timespec kSupervisorPollInterval = {0, 20'000'000};
 
-Status NoProcess() {
+Status SpawnError() {
   return Status::Other(std::string("can't start a process: ") + std::strerror(errno));
 }
 
@@ -35,7 +35,7 @@ int ExitCodeOf(int status) {
 }
 
 /// Maps each process of the machine to its children (proc(5)).
-std::multimap<pid_t, pid_t> ChildrenOfAll() {
+std::multimap<pid_t, pid_t> ReadProcessTree() {
   std::multimap<pid_t, pid_t> children;
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
@@ -54,7 +54,7 @@ std::multimap<pid_t, pid_t> ChildrenOfAll() {
 }
 
 void SignalDescendants(int signal) {
-  std::multimap<pid_t, pid_t> children = ChildrenOfAll();
+  std::multimap<pid_t, pid_t> children = ReadProcessTree();
   for (std::vector<pid_t> parents = {::getpid()}; !parents.empty();) {
     if (const auto child = children.extract(parents.back())) {
       ::kill(child.mapped(), signal);
@@ -68,20 +68,20 @@ void SignalDescendants(int signal) {
 /// Waits up to one poll interval for a child to exit or a signal to arrive. Returns at once if
 /// `child` has already exited.
 void AwaitChild(pid_t child = 0) {
-  sigset_t child_ends;
-  ::sigemptyset(&child_ends);
-  ::sigaddset(&child_ends, SIGCHLD);
-  ::pthread_sigmask(SIG_BLOCK, &child_ends, nullptr);
+  sigset_t sigchld_set;
+  ::sigemptyset(&sigchld_set);
+  ::sigaddset(&sigchld_set, SIGCHLD);
+  ::pthread_sigmask(SIG_BLOCK, &sigchld_set, nullptr);
   siginfo_t ended{};
   if (child == 0 ||
       ::waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WNOHANG | WNOWAIT) != 0 ||
       ended.si_pid == 0) {
-    ::sigtimedwait(&child_ends, nullptr, &kSupervisorLooks);
+    ::sigtimedwait(&sigchld_set, nullptr, &kSupervisorPollInterval);
   }
 }
 
 /// Sends SIGTERM, then SIGKILL at `kill_at` or once `must_kill` is set. Returns when all are gone.
-void EndDescendants(Micros kill_at, const std::atomic<bool>& must_kill) {
+void TerminateDescendants(Micros kill_at, const std::atomic<bool>& must_kill) {
   SignalDescendants(SIGTERM);
   for (pid_t ended = 0; (ended = ::waitpid(-1, nullptr, WNOHANG)) >= 0;) {
     if (ended > 0) {
@@ -94,7 +94,7 @@ void EndDescendants(Micros kill_at, const std::atomic<bool>& must_kill) {
   }
 }
 
-bool HasATerminal() {
+bool HasControllingTerminal() {
   const int terminal = ::open("/dev/tty", O_RDONLY | O_CLOEXEC);
   return terminal >= 0 && ::close(terminal) == 0;
 }
@@ -102,20 +102,20 @@ bool HasATerminal() {
 /// Starts the command in the process group `group`, or in a new group if that is 0. Returns the
 /// target for kill(2), which is the new group or else the process alone, or 0 on failure.
 pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
-  std::vector<char*> words;
-  for (const std::string& word : command) {
-    words.push_back(const_cast<char*>(word.c_str()));  // NOLINT: execvp does not change them
+  std::vector<char*> argv;
+  for (const std::string& argument : command) {
+    argv.push_back(const_cast<char*>(argument.c_str()));  // NOLINT: execvp does not change them
   }
-  words.push_back(nullptr);
+  argv.push_back(nullptr);
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   if (child == 0) {
     ::setpgid(0, group);
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (::getppid() == parent && TakeEnd() == 0) {
-      ::execvp(words[0], words.data());
+    if (::getppid() == parent && TakeInterrupt() == 0) {
+      ::execvp(argv[0], argv.data());
     }
-    ::_exit(SupervisedCommand::kCantRun);
+    ::_exit(SupervisedCommand::kCannotRun);
   }
   if (child < 0) {
     return 0;
@@ -129,8 +129,8 @@ pid_t Spawn(const std::vector<std::string>& command, pid_t group) {
 struct SupervisedCommand::Shared {
   std::atomic<Micros> deadline;
   std::atomic<bool> overdue;
-  std::atomic<int> interruption;
-  std::atomic<bool> typed;  // A Ctrl-C that the supervisor has not handled yet.
+  std::atomic<int> interrupt_signal;
+  std::atomic<bool> got_ctrl_c;  // A Ctrl-C that the supervisor has not handled yet.
   std::atomic<bool> must_kill;
 };
 
@@ -142,7 +142,7 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   void* const memory =
       ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) {
-    return NoProcess();
+    return SpawnError();
   }
   SupervisedCommand started;
   started.grace_ = grace;
@@ -154,7 +154,7 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
   std::signal(SIGCHLD, SIG_DFL);  // Exit codes are lost if SIGCHLD is ignored.
   const pid_t parent = ::getpid();
   // Only this process group may read the terminal, which ssh and sudo do whatever their stdin is.
-  const pid_t group = !started.is_unattended_ && HasATerminal() ? ::getpgrp() : 0;
+  const pid_t group = !started.is_unattended_ && HasControllingTerminal() ? ::getpgrp() : 0;
   started.supervisor_ = ::fork();
   if (started.supervisor_ == 0) {  // Other threads are gone, but the allocator is fork-safe.
     ::setpgid(0, 0);               // Escapes signals that stop or kill the parent's group.
@@ -165,9 +165,9 @@ Result<SupervisedCommand> SupervisedCommand::Start(const std::vector<std::string
       ::dup2(output, STDERR_FILENO);
     }
     const pid_t child = Spawn(command, group);
-    ::_exit(child == 0 ? kCantRun : started.Supervise(parent, child));
+    ::_exit(child == 0 ? kCannotRun : started.Supervise(parent, child));
   }
-  return started.supervisor_ < 0 ? Result<SupervisedCommand>(NoProcess()) : started;
+  return started.supervisor_ < 0 ? Result<SupervisedCommand>(SpawnError()) : started;
 }
 
 int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
@@ -183,18 +183,18 @@ int SupervisedCommand::Supervise(pid_t parent, pid_t command) const {
     shared_->overdue = now >= deadline || ::getppid() != parent;
     if (overdue() || ended == std::abs(command)) {
       // A command that ends by itself may leave a daemon on purpose.
-      if (is_unattended_ || overdue() || interruption() != 0 || WIFSIGNALED(status)) {
-        EndDescendants(std::min(now, deadline) + grace_, shared_->must_kill);
+      if (is_unattended_ || overdue() || interrupt_signal() != 0 || WIFSIGNALED(status)) {
+        TerminateDescendants(std::min(now, deadline) + grace_, shared_->must_kill);
       }
       return ExitCodeOf(status);
     }
-    if (const int signal = TakeEnd(); signal != 0) {
-      shared_->interruption = signal;
+    if (const int signal = TakeInterrupt(); signal != 0) {
+      shared_->interrupt_signal = signal;
       ::kill(command, signal);
     }
     // A command in the parent's group has already received the Ctrl-C, and many programs skip their
     // cleanup on a second one.
-    if (shared_->typed.exchange(false) && ::getpgid(std::abs(command)) != ::getpgid(parent)) {
+    if (shared_->got_ctrl_c.exchange(false) && ::getpgid(std::abs(command)) != ::getpgid(parent)) {
       ::kill(command, SIGINT);
     }
     if (ended == 0) {
@@ -211,16 +211,16 @@ void SupervisedCommand::Kill() const { shared_->must_kill = true; }
 
 bool SupervisedCommand::overdue() const { return shared_->overdue; }
 
-int SupervisedCommand::interruption() const { return shared_->interruption; }
+int SupervisedCommand::interrupt_signal() const { return shared_->interrupt_signal; }
 
 std::optional<int> SupervisedCommand::TakeExitCode() const {
   int status = 0;
   // waitpid fails if this process reaped all its children when another command was interrupted.
   const bool ended = ::waitpid(supervisor_, &status, WNOHANG) != 0;
-  if (const int signal = TakeEnd(); signal != 0) {
-    shared_->interruption = signal;
-    if (EndWasTyped()) {
-      shared_->typed = true;
+  if (const int signal = TakeInterrupt(); signal != 0) {
+    shared_->interrupt_signal = signal;
+    if (InterruptWasCtrlC()) {
+      shared_->got_ctrl_c = true;
     } else if (!ended) {
       ::kill(supervisor_, signal);
     }
@@ -229,10 +229,10 @@ std::optional<int> SupervisedCommand::TakeExitCode() const {
     return std::nullopt;
   }
   if (WIFSIGNALED(status)) {
-    EndDescendants(0, shared_->must_kill);
-  } else if (interruption() != 0) {  // The command may have exited before the supervisor knew.
-    EndDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_,
-                   shared_->must_kill);
+    TerminateDescendants(0, shared_->must_kill);
+  } else if (interrupt_signal() != 0) {  // The command may have exited before the supervisor knew.
+    TerminateDescendants(std::min<Micros>(system::MonotonicNow(), shared_->deadline) + grace_,
+                         shared_->must_kill);
   }
   return ExitCodeOf(status);
 }

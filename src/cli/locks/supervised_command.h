@@ -18,7 +18,7 @@ namespace cairn::cli {
 class SupervisedCommand {
  public:
   /// The exit code of a command that can't be run, as in shells.
-  static constexpr int kCantRun = 127;
+  static constexpr int kCannotRun = 127;
 
   /// Starts the command. At `deadline` (monotonic clock), or when this process dies, the command
   /// and its descendants get SIGTERM, and SIGKILL `grace` later. With an `output` descriptor, the
@@ -38,7 +38,7 @@ class SupervisedCommand {
   /// Returns true if the deadline passed before the command exited.
   [[nodiscard]] bool overdue() const;
   /// Returns the last interrupt signal that was forwarded to the command, or 0.
-  [[nodiscard]] int interruption() const;
+  [[nodiscard]] int interrupt_signal() const;
   /// Returns the exit code once the command has exited; after a deadline or a signal, its
   /// descendants must have exited too. The code is returned only once, and is meaningless if the
   /// command is overdue. Call this often, because it also forwards interrupts to the command.

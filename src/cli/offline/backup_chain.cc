@@ -20,7 +20,7 @@ std::string ClusterText(const chain::GenesisParameters& cluster) {
 
 }  // namespace
 
-BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
+BackupChain::BackupChain(BackupFiles files, chain::TrustAnchors trusted,
                          const chain::GenesisParameters& cluster, bool may_end_unsigned)
     : files_(std::move(files)),
       trusted_(std::move(trusted)),
@@ -30,9 +30,9 @@ BackupChain::BackupChain(BackupFiles files, chain::Trusted trusted,
 Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Progress& progress) {
   const auto store = [this, directory, progress](
                          const checkpoint::IndexPtr& index,
-                         const backup::NextPart& part) -> Result<checkpoint::FileReader> {
+                         const backup::PartReader& part) -> Result<checkpoint::FileReader> {
     Result<Base> file = StoreCheckpoint(directory, index, [&](std::size_t number) {
-      progress(index->OffsetOf(number), index->file_bytes());
+      progress(index->PartOffset(number), index->file_bytes());
       return part(number);
     });
     CAIRN_RETURN_IF_ERROR(file.status());
@@ -46,9 +46,10 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
   CAIRN_RETURN_IF_ERROR(item.status());
   const BlockPtr& first = base_ == nullptr ? std::get<BlockPtr>(item.value())
                                            : std::get<backup::Base>(item.value()).blocks.front();
-  const Result<chain::GenesisParameters> theirs = chain::ReadGenesis(*first);
-  CAIRN_RETURN_IF_ERROR(theirs.status());
-  if (theirs->name == cluster_.name && theirs->max_sessions == cluster_.max_sessions) {
+  const Result<chain::GenesisParameters> backup_cluster = chain::ReadGenesis(*first);
+  CAIRN_RETURN_IF_ERROR(backup_cluster.status());
+  if (backup_cluster->name == cluster_.name &&
+      backup_cluster->max_sessions == cluster_.max_sessions) {
     genesis_ = first;
     return base_;
   }
@@ -56,7 +57,7 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
       fmt::format("the backup belongs to another cluster: it holds {}, and the cluster file "
                   "describes {}. Name the "
                   "file of that cluster with --config. Nodes, addresses and keys in it may be new.",
-                  ClusterText(theirs.value()), ClusterText(cluster_)));
+                  ClusterText(backup_cluster.value()), ClusterText(cluster_)));
 }
 
 Result<BlockPtr> BackupChain::NextBlock() {
@@ -74,7 +75,7 @@ Result<BlockPtr> BackupChain::NextBlock() {
 
 Result<std::vector<BlockPtr>> BackupChain::Next() {
   std::vector<BlockPtr> blocks;
-  for (std::size_t bytes = 0; blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
+  for (std::size_t bytes = 0; blocks.size() < kMaxBatchBlocks && bytes < kMaxBatchBytes;) {
     Result<BlockPtr> block = NextBlock();
     CAIRN_RETURN_IF_ERROR(block.status());
     if (block.value() == nullptr) {

@@ -13,8 +13,8 @@ namespace cairn::offline {
 class BackupChain final : public OldChain {
  public:
   /// The backup's nodes may differ from `cluster`'s. See backup::SeriesOptions::may_end_unsigned.
-  BackupChain(BackupFiles files, chain::Trusted trusted, const chain::GenesisParameters& cluster,
-              bool may_end_unsigned = false);
+  BackupChain(BackupFiles files, chain::TrustAnchors trusted,
+              const chain::GenesisParameters& cluster, bool may_end_unsigned = false);
 
   /// Returns kIntegrity if the backup belongs to another cluster. Can also fail like Next.
   [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
@@ -24,7 +24,8 @@ class BackupChain final : public OldChain {
   [[nodiscard]] const BlockPtr& genesis() const override { return genesis_; }
   [[nodiscard]] std::uintmax_t bytes() const override { return files_.bytes; }
   [[nodiscard]] Micros signed_at() const override {
-    return summary().signed_blocks > summary().last->slot() ? summary().head.Time() * kSecond : 0;
+    return summary().signed_blocks > summary().last->slot() ? summary().head.MedianTime() * kSecond
+                                                            : 0;
   }
   /// Fails like backup::SeriesReader::Next. Requires: Open has succeeded.
   [[nodiscard]] Result<std::vector<BlockPtr>> Next() override;
@@ -35,7 +36,7 @@ class BackupChain final : public OldChain {
   [[nodiscard]] Result<BlockPtr> NextBlock();
 
   BackupFiles files_;
-  chain::Trusted trusted_;
+  chain::TrustAnchors trusted_;
   bool may_end_unsigned_;
   chain::GenesisParameters cluster_;
   BlockPtr genesis_;

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "cli/offline/file_source.h"
 #include "formats/backup/frame_reader.h"
 #include "storage/files/files.h"
@@ -21,16 +21,17 @@
 namespace cairn::offline {
 namespace {
 
-constexpr Slot kUnknownReach = ~Slot{0};
+constexpr Slot kUnknownLastSlot = ~Slot{0};
 /// The subdirectory in which the cairn-backup service keeps its newest series.
-constexpr char kNewestSeries[] = "current";
+constexpr char kCurrentSeriesDir[] = "current";
 
 /// Returns the last slot of the backup, or kUnknownLastSlot if the path is not a backup.
-Slot ReachOfBackup(const std::string& path) {
+Slot LastSlotOfBackup(const std::string& path) {
   const Result<std::string> front = PeekFile(path);
-  const Result<backup::Start> start =
-      front.ok() ? backup::ReadFileStart(backup::SourceOf(path, front.value())) : front.status();
-  return start.ok() && !start->is_archive ? start->last : kUnknownReach;
+  const Result<backup::StartFrame> start =
+      front.ok() ? backup::ReadFileStart(backup::MemorySource(path, front.value()))
+                 : front.status();
+  return start.ok() && !start->is_archive ? start->last : kUnknownLastSlot;
 }
 
 /// Returns the paths that a shell would list for *.cairn in `directory`.
@@ -48,17 +49,18 @@ std::vector<std::string> GlobBackups(const std::filesystem::path& directory) {
 
 /// Appends the backups in `directory` to `paths`, ordered by their slots.
 Status AppendSeries(const std::string& directory, std::vector<std::string>* paths) {
-  std::vector<std::string> found = GlobBackups(std::filesystem::path(directory) / kNewestSeries);
+  std::vector<std::string> found =
+      GlobBackups(std::filesystem::path(directory) / kCurrentSeriesDir);
   if (found.empty()) {
     found = GlobBackups(directory);
   } else {
-    std::cerr << "note: reading only the newest series of " << directory << ", in " << kNewestSeries
-              << "/\n";
+    std::cerr << "note: reading only the newest series of " << directory << ", in "
+              << kCurrentSeriesDir << "/\n";
   }
   std::set<std::tuple<Slot, Slot, std::string>> series;
   bool has_full = false;
   for (const std::string& path : found) {
-    const Result<backup::Start> start = backup::ReadFileStart(SourceAt(path));
+    const Result<backup::StartFrame> start = backup::ReadFileStart(MakeFileSource(path));
     CAIRN_RETURN_IF_ERROR(start.status());
     if (start->first == 0 && std::exchange(has_full, true)) {
       return Status::Usage(directory + " has several full backups; name the files of one series");
@@ -72,30 +74,30 @@ Status AppendSeries(const std::string& directory, std::vector<std::string>* path
 }
 
 /// Replaces each directory by its archive files, skipping files that add no blocks.
-Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>& named) {
+Result<std::vector<std::string>> ExpandArchives(const std::vector<std::string>& named) {
   std::vector<std::string> paths;
   for (auto path = named.begin(); path != named.end(); ++path) {
-    if (std::error_code unknown; *path == "-" || !std::filesystem::is_directory(*path, unknown)) {
+    if (std::error_code ignored; *path == "-" || !std::filesystem::is_directory(*path, ignored)) {
       paths.push_back(*path);
       continue;
     }
     const Result<std::vector<ArchiveFile>> archive = ListArchive(*path);
     CAIRN_RETURN_IF_ERROR(archive.status());
-    const Slot reach = path + 1 == named.end() ? kUnknownReach : ReachOfBackup(path[1]);
+    const Slot backup_last = path + 1 == named.end() ? kUnknownLastSlot : LastSlotOfBackup(path[1]);
     Slot last = 0;
     for (const ArchiveFile& file : archive.value()) {
-      if (file.last > last && file.last <= reach) {
+      if (file.last > last && file.last <= backup_last) {
         paths.push_back(file.path);
         last = file.last;
       }
     }
     const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
     const auto has_the_rest = [end](const std::string& later) {
-      return ReachOfBackup(later) >= end;
+      return LastSlotOfBackup(later) >= end;
     };
-    if (end > reach && std::none_of(path + 2, named.end(), has_the_rest)) {
+    if (end > backup_last && std::none_of(path + 2, named.end(), has_the_rest)) {
       std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
-                << " only slot " << reach
+                << " only slot " << backup_last
                 << ". The later archive files are left out; to include them, name the archive "
                    "after the backup, with --unsigned.\n";
     }
@@ -106,8 +108,8 @@ Result<std::vector<std::string>> WithArchiveFiles(const std::vector<std::string>
 }  // namespace
 
 Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
-                                const std::string& makers) {
-  const std::string wanted = "a file that " + makers + " wrote";
+                                const std::string& producers) {
+  const std::string wanted = "a file that " + producers + " wrote";
   struct stat info{};
   if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
     return Status::Usage("standard input is a terminal; name a file, or pipe the " + kind + " in");
@@ -116,15 +118,15 @@ Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind
                   : ::stat(path.c_str(), &info) != 0 || ::access(path.c_str(), R_OK) != 0) {
     const int error = errno;
     return Status::Usage(
-        storage::SystemError("read", system::ShownPath(path, path), error, "Name " + wanted + ".")
+        storage::SystemError("read", system::RedactPath(path, path), error, "Name " + wanted + ".")
             .message());
   }
   if (S_ISDIR(info.st_mode)) {
     return Status::Usage(path + " is a directory; name " + wanted);
   }
-  return InputFile{SourceAt(path), S_ISREG(info.st_mode)
-                                       ? std::optional(static_cast<std::uint64_t>(info.st_size))
-                                       : std::nullopt};
+  return InputFile{MakeFileSource(path),
+                   S_ISREG(info.st_mode) ? std::optional(static_cast<std::uint64_t>(info.st_size))
+                                         : std::nullopt};
 }
 
 Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
@@ -134,7 +136,7 @@ Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
   }
   std::vector<ArchiveFile> files;
   for (const std::string& name : names.value()) {
-    if (const auto slots = backup::SlotsOfArchive(name); slots && slots->second > 0) {
+    if (const auto slots = backup::ParseArchiveName(name); slots && slots->second > 0) {
       files.push_back({slots->first, slots->second, std::filesystem::path(directory) / name});
     }
   }
@@ -149,9 +151,9 @@ Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
   return files;
 }
 
-bool HoldsBackups(const std::string& directory) {
-  return !directory.empty() &&
-         (!GlobBackups(directory).empty() || !GlobBackups(directory + "/" + kNewestSeries).empty());
+bool HasBackups(const std::string& directory) {
+  return !directory.empty() && (!GlobBackups(directory).empty() ||
+                                !GlobBackups(directory + "/" + kCurrentSeriesDir).empty());
 }
 
 Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
@@ -160,21 +162,21 @@ Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   }
   std::vector<std::string> named;
   for (const std::string& path : paths) {
-    if (path == "-" || !HoldsBackups(path) || ListArchive(path).ok()) {
+    if (path == "-" || !HasBackups(path) || ListArchive(path).ok()) {
       named.push_back(path);
     } else if (Status listed = AppendSeries(path, &named); !listed.ok()) {
       return listed;
     }
   }
-  const Result<std::vector<std::string>> all = WithArchiveFiles(named);
-  CAIRN_RETURN_IF_ERROR(all.status());
+  const Result<std::vector<std::string>> expanded = ExpandArchives(named);
+  CAIRN_RETURN_IF_ERROR(expanded.status());
   BackupFiles files;
-  bool sized = true;
-  for (const std::string& path : all.value()) {
+  bool sizes_known = true;
+  for (const std::string& path : expanded.value()) {
     Result<InputFile> file = OpenInputFile(path, "backup", "`cairn backup`");
     CAIRN_RETURN_IF_ERROR(file.status());
-    sized = sized && file->bytes;
-    files.bytes = sized ? files.bytes + *file->bytes : 0;
+    sizes_known = sizes_known && file->bytes;
+    files.bytes = sizes_known ? files.bytes + *file->bytes : 0;
     files.sources.push_back(std::move(file).value().source);
   }
   return files;

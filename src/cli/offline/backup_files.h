@@ -18,7 +18,7 @@ struct InputFile {
 /// Opens a file, or standard input for "-". Returns kUsage if it is unreadable, a directory or a
 /// terminal. The message names the `kind` of file and its `producers` (commands).
 [[nodiscard]] Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
-                                              const std::string& makers);
+                                              const std::string& producers);
 
 struct BackupFiles {
   std::vector<backup::Source> sources = {};
@@ -26,7 +26,7 @@ struct BackupFiles {
 };
 
 /// Returns true if the directory, or its subdirectory current/, has backups or archive files.
-[[nodiscard]] bool HoldsBackups(const std::string& directory);
+[[nodiscard]] bool HasBackups(const std::string& directory);
 
 /// Opens the files in order; "-" is standard input. A file stays open from its first read until all
 /// copies of its source are destroyed. Returns kUsage if a path is missing or unreadable.

@@ -18,7 +18,7 @@
 namespace cairn::offline {
 namespace {
 
-constexpr std::size_t kPeekedBytes = 4096;
+constexpr std::size_t kPeekBytes = 4096;
 
 struct PeekedPipe {
   std::string front;
@@ -48,15 +48,15 @@ Result<std::size_t> ReadFileBytes(int file, const std::string& name, std::span<c
 }  // namespace
 
 bool IsPipe(const std::string& path) {
-  std::error_code unknown;
-  return path == "-" || std::filesystem::is_other(path, unknown);
+  std::error_code ignored;
+  return path == "-" || std::filesystem::is_other(path, ignored);
 }
 
-backup::Source SourceAt(const std::string& path) {
+backup::Source MakeFileSource(const std::string& path) {
   if (const auto peeked = PeekedPipes().extract(path)) {
     const backup::Source& rest = peeked.mapped().rest;
-    return {rest.name,
-            [front = backup::SourceOf("", peeked.mapped().front), rest](std::span<char> buffer) {
+    return {rest.name, [front = backup::MemorySource("", peeked.mapped().front),
+                        rest](std::span<char> buffer) {
               const std::size_t count = front.read(buffer).value();
               return count > 0 ? Result<std::size_t>(count) : rest.read(buffer);
             }};
@@ -92,8 +92,8 @@ Result<std::string> PeekFile(const std::string& path) {
   if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
     return Status::Usage("standard input is a terminal; name a file, or pipe it in");
   }
-  backup::Source source = SourceAt(path);
-  Result<std::string> front = ReadSource(source, kPeekedBytes);
+  backup::Source source = MakeFileSource(path);
+  Result<std::string> front = ReadSource(source, kPeekBytes);
   if (front.ok() && IsPipe(path)) {
     PeekedPipes()[path] = {front.value(), std::move(source)};
   }

@@ -13,7 +13,7 @@ namespace cairn::offline {
 [[nodiscard]] bool IsPipe(const std::string& path);
 
 /// Returns a source that opens the file on the first read, and closes it with its last copy.
-[[nodiscard]] backup::Source SourceAt(const std::string& path);
+[[nodiscard]] backup::Source MakeFileSource(const std::string& path);
 
 /// Returns the next `count` bytes, or fewer if the source ends.
 [[nodiscard]] Result<std::string> ReadSource(const backup::Source& source, std::size_t count);

@@ -26,20 +26,20 @@ namespace cairn::offline {
 
 /// Reports the current step and its progress in bytes. `total` is 0 if unknown.
 using ImportProgress =
-    std::function<void(std::string_view step, std::uint64_t done, std::uint64_t all)>;
+    std::function<void(std::string_view step, std::uint64_t done, std::uint64_t total)>;
 
 struct ImportOptions {
   std::string out = {};
   chain::GenesisParameters cluster = {};
   std::vector<Member> nodes = {};  ///< The nodes of `cluster` as voters, with their addresses.
-  std::function<Micros()> wall = {};
-  ImportRows::Fault fault = {};
+  std::function<Micros()> wall_clock = {};
+  RowImporter::InvalidItemCallback on_invalid = {};
   ImportProgress progress = {};
   /// Added to the source's revision. If unset, the revision skips to one derived from the clock.
-  std::optional<Revision> margin = {};
+  std::optional<Revision> bump = {};
 };
 
-struct Imported {
+struct ImportResult {
   ImportCounts counts = {};
   Revision compacted = 0;     ///< The source's revision plus `bump`; the oldest readable one.
   Revision new_revision = 0;  ///< The store's revision after block 3.
@@ -54,9 +54,9 @@ struct Imported {
 /// Returns kUsage if `out` is in use, the source has invalid items, `bump` is too large, or the
 /// clock yields no usable revision. Returns kOther if space is short or a file can't be written.
 /// Passes on the errors of `source`.
-[[nodiscard]] Result<Imported> Import(ImportSource* source, const ImportOptions& options);
+[[nodiscard]] Result<ImportResult> Import(ImportSource* source, const ImportOptions& options);
 
 /// Extends an error about temporary files with the hint to set TMPDIR. Returns OK unchanged.
-[[nodiscard]] Status NoRoomToSort(const Status& why);
+[[nodiscard]] Status AddTmpdirHint(const Status& status);
 
 }  // namespace cairn::offline

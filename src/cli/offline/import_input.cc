@@ -19,20 +19,20 @@ namespace {
 
 /// Bytes that a snapshot's index may write between two checks of the free space.
 constexpr std::uintmax_t kSnapshotIndexMargin = std::uintmax_t{128} << 20;
-constexpr std::size_t kSnapshotCopiedAtATime = std::size_t{1} << 20;
+constexpr std::size_t kSnapshotCopyChunkBytes = std::size_t{1} << 20;
 
 /// Returns up to `bytes` from the start of the source, without consuming them.
-Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
+Result<std::string> PeekSource(backup::Source* source, std::size_t bytes) {
   std::string start(bytes, '\0');
   std::size_t filled = 0;
-  for (bool goes_on = true; goes_on && filled < start.size();) {
+  for (bool more = true; more && filled < start.size();) {
     const Result<std::size_t> count = source->read(std::span(start).subspan(filled));
     CAIRN_RETURN_IF_ERROR(count.status());
     filled += count.value();
-    goes_on = count.value() > 0;
+    more = count.value() > 0;
   }
   start.resize(filled);
-  source->read = [front = backup::SourceOf({}, start).read,
+  source->read = [front = backup::MemorySource({}, start).read,
                   rest = std::move(source->read)](std::span<char> buffer) {
     const Result<std::size_t> count = front(buffer);
     return count.ok() && count.value() == 0 ? rest(buffer) : count;
@@ -40,7 +40,7 @@ Result<std::string> PeekAtStart(backup::Source* source, std::size_t bytes) {
   return start;
 }
 
-Result<bolt::Input> SnapshotInPlace(const std::string& path, std::uint64_t bytes) {
+Result<bolt::Input> OpenSnapshotFile(const std::string& path, std::uint64_t bytes) {
   const auto file =
       std::make_shared<storage::FileDescriptor>(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file->valid()) {
@@ -58,12 +58,12 @@ Result<bolt::Input> SnapshotInPlace(const std::string& path, std::uint64_t bytes
                      }};
 }
 
-Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportProgress& progress) {
+Result<bolt::Input> CopySnapshot(const backup::Source& source, const ImportProgress& progress) {
   const auto copy =
       std::make_shared<system::ScratchFile>(system::ScratchFolder(), kSnapshotIndexMargin);
-  std::string piece(kSnapshotCopiedAtATime, '\0');
+  std::string chunk(kSnapshotCopyChunkBytes, '\0');
   for (;;) {
-    const Result<std::size_t> count = source.read(piece);
+    const Result<std::size_t> count = source.read(chunk);
     CAIRN_RETURN_IF_ERROR(count.status());
     if (count.value() == 0) {
       return bolt::Input{source.name, copy->bytes(),
@@ -71,28 +71,28 @@ Result<bolt::Input> CopyOfSnapshot(const backup::Source& source, const ImportPro
                            return copy->Read(offset, buffer);
                          }};
     }
-    if (const Status kept = copy->Append({piece.data(), count.value()}); !kept.ok()) {
-      return NoRoomToSort(Status::Other(kept.message()));
+    if (const Status appended = copy->Append({chunk.data(), count.value()}); !appended.ok()) {
+      return AddTmpdirHint(Status::Other(appended.message()));
     }
     progress("copying the snapshot", copy->bytes(), 0);
   }
 }
 
-Result<ImportInput> InputOfSnapshot(bolt::Input file, const ImportProgress& progress) {
-  auto made = ScratchState::Make(0);
-  if (!made.ok()) {
-    return NoRoomToSort(made.status());
+Result<ImportInput> MakeSnapshotInput(bolt::Input file, const ImportProgress& progress) {
+  auto created = ScratchState::Make(0);
+  if (!created.ok()) {
+    return AddTmpdirHint(created.status());
   }
-  std::unique_ptr<ScratchState> index = std::move(made).value();
+  std::unique_ptr<ScratchState> index = std::move(created).value();
   index->state()->SetRebuilding(true);
-  auto source = std::make_unique<ImportSnapshot>(
+  auto source = std::make_unique<EtcdSnapshotSource>(
       std::move(file), index->state(),
       [scratch = index.get(), progress](std::string_view step, std::uint64_t done,
-                                        std::uint64_t all) {
-        progress(step, done, all);
+                                        std::uint64_t total) {
+        progress(step, done, total);
         // A full disk under the state would terminate the process.
-        return NoRoomToSort(
-            scratch->CheckRoom(done + std::min<std::uintmax_t>(done, kSnapshotIndexMargin)));
+        return AddTmpdirHint(
+            scratch->CheckFreeSpace(done + std::min<std::uintmax_t>(done, kSnapshotIndexMargin)));
       });
   const SnapshotRemarks* const remarks = &source->remarks();
   return ImportInput{std::move(index), std::move(source), remarks};
@@ -101,7 +101,7 @@ Result<ImportInput> InputOfSnapshot(bolt::Input file, const ImportProgress& prog
 }  // namespace
 
 Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgress& progress) {
-  if (std::error_code unknown; std::filesystem::exists(path + "/member/snap/db", unknown)) {
+  if (std::error_code ignored; std::filesystem::exists(path + "/member/snap/db", ignored)) {
     return Status::Usage(path +
                          " is a data directory of etcd; name a file that `etcdctl snapshot save` "
                          "wrote, or else the file member/snap/db in it");
@@ -110,15 +110,16 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
       OpenInputFile(path, "export or snapshot", "`cairn export` or `etcdctl snapshot save`");
   CAIRN_RETURN_IF_ERROR(file.status());
   backup::Source source = file->source;
-  const Result<std::string> start = PeekAtStart(&source, bolt::kSignatureBytes);
+  const Result<std::string> start = PeekSource(&source, bolt::kSignatureBytes);
   CAIRN_RETURN_IF_ERROR(start.status());
-  if (!bolt::BeginsLikeBolt(start.value())) {
-    return ImportInput{.source = std::make_unique<ImportLines>(source, file->bytes.value_or(0))};
+  if (!bolt::HasBoltSignature(start.value())) {
+    return ImportInput{.source =
+                           std::make_unique<JsonLinesSource>(source, file->bytes.value_or(0))};
   }
   const Result<bolt::Input> snapshot = path != "-" && file->bytes
-                                           ? SnapshotInPlace(path, *file->bytes)
-                                           : CopyOfSnapshot(source, progress);
-  return snapshot.ok() ? InputOfSnapshot(snapshot.value(), progress) : snapshot.status();
+                                           ? OpenSnapshotFile(path, *file->bytes)
+                                           : CopySnapshot(source, progress);
+  return snapshot.ok() ? MakeSnapshotInput(snapshot.value(), progress) : snapshot.status();
 }
 
 }  // namespace cairn::offline

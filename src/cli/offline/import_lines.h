@@ -15,33 +15,33 @@
 namespace cairn::offline {
 
 /// Reports malformed input as kUsage with the line number. Passes on read errors.
-class ImportLines final : public ImportSource {
+class JsonLinesSource final : public ImportSource {
  public:
   /// JSON escapes a byte as at most six bytes, so the largest entry fits.
-  static constexpr std::size_t kLineBytes = std::size_t{16} << 20;
+  static constexpr std::size_t kMaxLineBytes = std::size_t{16} << 20;
 
   /// `bytes` is the file size, or 0 if unknown.
-  ImportLines(backup::Source file, std::uint64_t bytes);
+  JsonLinesSource(backup::Source file, std::uint64_t bytes);
 
   [[nodiscard]] Result<Revision> Begin() override;
   [[nodiscard]] Result<Item> Next() override;
-  [[nodiscard]] std::string Where() const override;
+  [[nodiscard]] std::string Location() const override;
   [[nodiscard]] std::uint64_t bytes() const override { return bytes_; }
   [[nodiscard]] std::uint64_t read_bytes() const override { return read_bytes_; }
 
  private:
   /// Moves line_ to the next line with content. Returns false at the end of the file.
-  Result<bool> Advance();
-  Status ReadPiece();
+  Result<bool> NextLine();
+  Status ReadChunk();
   /// Parses line_ as a JSON object. After an error, line_ may have moved to a later line.
   Result<text::Json> Parse();
-  Result<Item> EndWith(const text::Json& line);
-  [[nodiscard]] Status Wrong(const std::string& why) const;
+  Result<Item> ParseEnd(const text::Json& line);
+  [[nodiscard]] Status LineError(const std::string& reason) const;
 
   backup::Source file_;
   std::uint64_t bytes_;
   std::uint64_t read_bytes_ = 0;
-  std::string piece_;
+  std::string chunk_;
   text::LineReader reader_;
   text::Line line_;
   std::uint64_t keys_ = 0;

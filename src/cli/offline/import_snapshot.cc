@@ -14,91 +14,93 @@ namespace cairn::offline {
 namespace {
 
 // Row prefixes of the index. Leases sort before keys, and the state uses neither prefix.
-constexpr char kIndexedLease = 'X';
-constexpr char kIndexedKey = 'Y';
-constexpr std::size_t kIndexRowsAtATime = 1024;
-constexpr std::uint64_t kHashedAtATime = std::uint64_t{1} << 20;
+constexpr char kLeaseIndexPrefix = 'X';
+constexpr char kKeyIndexPrefix = 'Y';
+constexpr std::size_t kIndexBatchRows = 1024;
+constexpr std::uint64_t kHashChunkBytes = std::uint64_t{1} << 20;
 /// Page sizes are multiples of this, so the file size shows whether a checksum is appended.
-constexpr std::uint64_t kSnapshotSector = 512;
-constexpr std::uint64_t kSnapshotSumBytes = 32;
+constexpr std::uint64_t kSnapshotSectorBytes = 512;
+constexpr std::uint64_t kSnapshotChecksumBytes = 32;
 
 }  // namespace
 
-void SomeNames::Add(std::string_view name) {
-  if (++count <= kMost) {
-    first.emplace_back(name.substr(0, kBytes));
+void NameSample::Add(std::string_view name) {
+  if (++count <= kMaxNames) {
+    names.emplace_back(name.substr(0, kMaxNameBytes));
   }
 }
 
-std::string ImportSnapshot::Where() const {
-  return at_ == 0 ? file_.input().name : "revision " + std::to_string(at_);
+std::string EtcdSnapshotSource::Location() const {
+  return item_revision_ == 0 ? file_.input().name : "revision " + std::to_string(item_revision_);
 }
 
-Result<Hash> ImportSnapshot::HashOf(bolt::Extent extent, bool shown) {
+Result<Hash> EtcdSnapshotSource::HashExtent(bolt::Extent extent, bool report_progress) {
   chain::Sha256Stream sum;
-  for (std::uint64_t done = 0; done < extent.bytes; done += kHashedAtATime) {
-    const Result<std::string_view> piece =
-        file_.View({extent.offset + done, std::min(kHashedAtATime, extent.bytes - done)});
-    CAIRN_RETURN_IF_ERROR(piece.status());
-    sum.Add(piece.value());
-    CAIRN_RETURN_IF_ERROR(shown ? goes_on_("checking the snapshot", done, extent.bytes)
-                                : Status::Ok());
+  for (std::uint64_t done = 0; done < extent.bytes; done += kHashChunkBytes) {
+    const Result<std::string_view> chunk =
+        file_.View({extent.offset + done, std::min(kHashChunkBytes, extent.bytes - done)});
+    CAIRN_RETURN_IF_ERROR(chunk.status());
+    sum.Add(chunk.value());
+    CAIRN_RETURN_IF_ERROR(
+        report_progress ? on_progress_("checking the snapshot", done, extent.bytes) : Status::Ok());
   }
   return sum.Finish();
 }
 
-Status ImportSnapshot::CheckSum() {
-  const std::uint64_t rest = bytes() % kSnapshotSector;
-  remarks_.has_checksum = rest == kSnapshotSumBytes;
+Status EtcdSnapshotSource::VerifyChecksum() {
+  const std::uint64_t rest = bytes() % kSnapshotSectorBytes;
+  remarks_.has_checksum = rest == kSnapshotChecksumBytes;
   if (!remarks_.has_checksum) {
-    return rest == 0 ? Status::Ok()
-                     : file_.Damaged(fmt::format("it ends with {} bytes in the place of a checksum "
-                                                 "of {}, so it was cut off or something was added",
-                                                 rest, kSnapshotSumBytes));
+    return rest == 0
+               ? Status::Ok()
+               : file_.DamagedError(fmt::format("it ends with {} bytes in the place of a checksum "
+                                                "of {}, so it was cut off or something was added",
+                                                rest, kSnapshotChecksumBytes));
   }
-  const Result<Hash> found = HashOf({0, bytes() - rest}, /*shown=*/true);
+  const Result<Hash> found = HashExtent({0, bytes() - rest}, /*report_progress=*/true);
   const Result<std::string_view> stated =
       found.ok() ? file_.View({bytes() - rest, rest}) : found.status();
   return !stated.ok() || stated.value() == ViewOf(found->bytes)
              ? stated.status()
-             : file_.Damaged("its content does not match the SHA-256 checksum at its end");
+             : file_.DamagedError("its content does not match the SHA-256 checksum at its end");
 }
 
-Result<Revision> ImportSnapshot::Begin() {
+Result<Revision> EtcdSnapshotSource::Begin() {
   Status status = file_.Open();
-  status = status.ok() ? CheckSum() : status;
+  status = status.ok() ? VerifyChecksum() : status;
   remarks_.has_both_metas = file_.has_both_metas();
-  int needed = 0;
-  const auto walk = [this, &needed](const bolt::Element& bucket) {
-    needed += bucket.key == bolt::kKeyBucket || bucket.key == bolt::kMetaBucket ? 1 : 0;
-    return file_.Walk(bucket,
-                      [&](const bolt::Element& element) { return Note(bucket.key, element); });
+  int required_buckets = 0;
+  const auto walk = [this, &required_buckets](const bolt::Element& bucket) {
+    required_buckets += bucket.key == bolt::kKeyBucket || bucket.key == bolt::kMetaBucket ? 1 : 0;
+    return file_.Walk(
+        bucket, [&](const bolt::Element& element) { return VisitElement(bucket.key, element); });
   };
   status = status.ok() ? file_.WalkRoot(walk) : status;
   index_->EndBlock();
-  if (status.ok() && needed != 2) {
+  if (status.ok() && required_buckets != 2) {
     return Status::Usage(file_.input().name +
                          " is a database of bbolt, but not that of etcd: it lacks the bucket `key` "
                          "or `meta`. Name a file that `etcdctl snapshot save` wrote.");
   }
-  next_row_ = std::string(1, kIndexedLease);
+  next_row_ = std::string(1, kLeaseIndexPrefix);
   return status.ok() ? Result<Revision>(revision_) : status;
 }
 
-Status ImportSnapshot::Note(std::string_view bucket, const bolt::Element& element) {
+Status EtcdSnapshotSource::VisitElement(std::string_view bucket, const bolt::Element& element) {
   if (bucket == bolt::kKeyBucket) {
-    return NoteKey(element);
+    return IndexKey(element);
   }
   if (bucket == bolt::kLeaseBucket) {
     const Result<bolt::LeaseRecord> lease = bolt::ReadLeaseRecord(&file_, element.value);
     if (lease.ok() && (lease->id == 0 || OrderedU64(lease->id) != element.key)) {
-      return file_.Damaged("a lease is stored under another id than its own");
+      return file_.DamagedError("a lease is stored under another id than its own");
     }
-    return lease.ok() ? Index(kIndexedLease + element.key, element.value) : lease.status();
+    return lease.ok() ? AddIndexRow(kLeaseIndexPrefix + element.key, element.value)
+                      : lease.status();
   }
   if (bucket == bolt::kMetaBucket &&
       (element.key == bolt::kFinishedCompaction || element.key == bolt::kScheduledCompaction)) {
-    return NoteCompaction(element);
+    return RecordCompaction(element);
   }
   if (bucket == bolt::kUsersBucket || bucket == bolt::kRolesBucket) {
     (bucket == bolt::kUsersBucket ? remarks_.users : remarks_.roles).Add(element.key);
@@ -106,85 +108,87 @@ Status ImportSnapshot::Note(std::string_view bucket, const bolt::Element& elemen
   return Status::Ok();
 }
 
-Status ImportSnapshot::NoteCompaction(const bolt::Element& element) {
+Status EtcdSnapshotSource::RecordCompaction(const bolt::Element& element) {
   const Result<std::string_view> value =
       file_.View({element.value.offset,
-                  std::min<std::uint64_t>(element.value.bytes, bolt::kMostRecordKeyBytes + 1)});
+                  std::min<std::uint64_t>(element.value.bytes, bolt::kMaxRecordKeyBytes + 1)});
   CAIRN_RETURN_IF_ERROR(value.status());
   const std::optional<bolt::RecordKey> compacted = bolt::DecodeRecordKey(value.value());
   if (!compacted) {
-    return file_.Damaged(element.key + " is no revision");
+    return file_.DamagedError(element.key + " is no revision");
   }
   // A compaction may have removed the record of the last write.
   revision_ = std::max(revision_, compacted->revision);
   return Status::Ok();
 }
 
-Status ImportSnapshot::NoteKey(const bolt::Element& element) {
-  const std::optional<bolt::RecordKey> place = bolt::DecodeRecordKey(element.key);
+Status EtcdSnapshotSource::IndexKey(const bolt::Element& element) {
+  const std::optional<bolt::RecordKey> record_key = bolt::DecodeRecordKey(element.key);
   const Result<bolt::KeyRecord> record =
-      place && !element.is_bucket ? bolt::ReadKeyRecord(&file_, element.value)
-                                  : file_.Damaged("a record of the bucket `key` has no revision");
+      record_key && !element.is_bucket
+          ? bolt::ReadKeyRecord(&file_, element.value)
+          : file_.DamagedError("a record of the bucket `key` has no revision");
   CAIRN_RETURN_IF_ERROR(record.status());
-  revision_ = std::max(revision_, place->revision);
+  revision_ = std::max(revision_, record_key->revision);
   if (element.value.bytes == 0) {  // Left by `etcdutl snapshot restore --bump-revision`.
     return Status::Ok();
   }
-  if (!place->is_deletion && (record->revision != place->revision || record->key.bytes == 0)) {
-    return file_.Damaged(
-        fmt::format("the record of revision {} has no key, or another revision", place->revision));
+  if (!record_key->is_deletion &&
+      (record->revision != record_key->revision || record->key.bytes == 0)) {
+    return file_.DamagedError(fmt::format(
+        "the record of revision {} has no key, or another revision", record_key->revision));
   }
   const Result<std::string_view> key =
       file_.View({record->key.offset, std::min<std::uint64_t>(record->key.bytes, kMaxKeyBytes)});
   CAIRN_RETURN_IF_ERROR(key.status());
-  std::string row = kIndexedKey + std::string(key.value());
+  std::string row = kKeyIndexPrefix + std::string(key.value());
   if (record->key.bytes > kMaxKeyBytes) {  // An error only if no later record deletes the key.
-    const Result<Hash> whole = HashOf(record->key, /*shown=*/false);
-    CAIRN_RETURN_IF_ERROR(whole.status());
-    row += ViewOf(whole->bytes);
+    const Result<Hash> key_hash = HashExtent(record->key, /*report_progress=*/false);
+    CAIRN_RETURN_IF_ERROR(key_hash.status());
+    row += ViewOf(key_hash->bytes);
   }
-  return Index(row, place->is_deletion ? bolt::Extent{} : element.value);
+  return AddIndexRow(row, record_key->is_deletion ? bolt::Extent{} : element.value);
 }
 
-Status ImportSnapshot::Index(const std::string& row, bolt::Extent record) {
+Status EtcdSnapshotSource::AddIndexRow(const std::string& row, bolt::Extent record) {
   index_->Put(row, Writer().U64(record.offset).U64(record.bytes).bytes());
-  if (++indexed_ % kIndexRowsAtATime != 0) {
+  if (++indexed_rows_ % kIndexBatchRows != 0) {
     return Status::Ok();
   }
   index_->EndBlock();
-  return goes_on_("finding the newest versions", file_.walked_bytes(), file_.meta().bytes());
+  return on_progress_("finding the newest versions", file_.walked_bytes(), file_.meta().bytes());
 }
 
-void ImportSnapshot::Refill() {
+void EtcdSnapshotSource::Refill() {
   const std::string from = std::exchange(next_row_, {});
-  index_->Scan(from, std::string(1, kIndexedKey + 1),
+  index_->Scan(from, std::string(1, kKeyIndexPrefix + 1),
                [this](std::string_view row, std::string_view value) {
-                 if (waiting_.size() == kIndexRowsAtATime) {
+                 if (pending_.size() == kIndexBatchRows) {
                    next_row_ = row;
                    return false;
                  }
                  Reader r(value);
                  if (const bolt::Extent record{r.U64(), r.U64()}; record.bytes > 0) {
-                   waiting_.emplace_back(row.front(), record);
+                   pending_.emplace_back(row.front(), record);
                  }
                  return true;
                });
 }
 
-Result<ImportSource::Item> ImportSnapshot::Next() {
-  if (waiting_.empty() && !next_row_.empty()) {
+Result<ImportSource::Item> EtcdSnapshotSource::Next() {
+  if (pending_.empty() && !next_row_.empty()) {
     Refill();
   }
-  if (waiting_.empty()) {
+  if (pending_.empty()) {
     return Item(End{});
   }
-  const auto [kind, record] = waiting_.front();
-  waiting_.pop_front();
+  const auto [kind, record] = pending_.front();
+  pending_.pop_front();
   read_bytes_ += record.bytes;
-  return kind == kIndexedLease ? LeaseAt(record) : KeyAt(record);
+  return kind == kLeaseIndexPrefix ? ReadLease(record) : ReadKey(record);
 }
 
-Result<ImportSource::Item> ImportSnapshot::LeaseAt(bolt::Extent extent) {
+Result<ImportSource::Item> EtcdSnapshotSource::ReadLease(bolt::Extent extent) {
   const Result<bolt::LeaseRecord> lease = bolt::ReadLeaseRecord(&file_, extent);
   CAIRN_RETURN_IF_ERROR(lease.status());
   if (leases_.size() <= kMaxLeases) {
@@ -192,16 +196,16 @@ Result<ImportSource::Item> ImportSnapshot::LeaseAt(bolt::Extent extent) {
   }
   // etcd also raises a TTL that is too short when it starts.
   const std::int64_t seconds = std::max<std::int64_t>(lease->seconds, api::kMinLeaseSeconds);
-  return Item(GivenLease{lease->id, static_cast<std::uint64_t>(seconds)});
+  return Item(ImportedLease{lease->id, static_cast<std::uint64_t>(seconds)});
 }
 
-Result<ImportSource::Item> ImportSnapshot::KeyAt(bolt::Extent extent) {
+Result<ImportSource::Item> EtcdSnapshotSource::ReadKey(bolt::Extent extent) {
   const Result<bolt::KeyRecord> record = bolt::ReadKeyRecord(&file_, extent);
   CAIRN_RETURN_IF_ERROR(record.status());
-  at_ = record->revision;
+  item_revision_ = record->revision;
   const bool key_fits = record->key.bytes <= kMaxKeyBytes;
   const Result<std::string_view> key =
-      file_.View({record->key.offset, key_fits ? record->key.bytes : SomeNames::kBytes});
+      file_.View({record->key.offset, key_fits ? record->key.bytes : NameSample::kMaxNameBytes});
   CAIRN_RETURN_IF_ERROR(key.status());
   api::Entry entry{.key = std::string(key.value()),
                    .revision = record->revision,

@@ -20,11 +20,11 @@
 namespace cairn::offline {
 
 /// Counts names, and keeps the first kMaxNames of them, each truncated to kMaxNameBytes.
-struct SomeNames {
-  static constexpr std::size_t kMost = 10'000;
-  static constexpr std::size_t kBytes = 256;
+struct NameSample {
+  static constexpr std::size_t kMaxNames = 10'000;
+  static constexpr std::size_t kMaxNameBytes = 256;
 
-  std::vector<std::string> first = {};
+  std::vector<std::string> names = {};
   std::uint64_t count = 0;
 
   void Add(std::string_view name);
@@ -34,26 +34,26 @@ struct SomeNames {
 struct SnapshotRemarks {
   bool has_checksum = false;
   bool has_both_metas = false;  ///< See bolt::FileReader.
-  SomeNames users = {};         ///< Not imported.
-  SomeNames roles = {};         ///< Not imported.
+  NameSample users = {};        ///< Not imported.
+  NameSample roles = {};        ///< Not imported.
   /// Keys whose lease is missing from the file. etcd never expires them, so they get no lease.
-  SomeNames orphans = {};
+  NameSample orphans = {};
 };
 
 /// Reports a damaged or truncated file as kIntegrity, and a bbolt file that isn't etcd's as kUsage.
-class ImportSnapshot final : public ImportSource {
+class EtcdSnapshotSource final : public ImportSource {
  public:
   /// Called periodically during Begin. Returning an error aborts it.
-  using GoesOn =
-      std::function<Status(std::string_view step, std::uint64_t done, std::uint64_t all)>;
+  using ProgressCallback =
+      std::function<Status(std::string_view step, std::uint64_t done, std::uint64_t total)>;
 
   /// `index` must be empty, and is not owned.
-  ImportSnapshot(bolt::Input input, kv::Table* index, GoesOn goes_on)
-      : file_(std::move(input)), index_(index), goes_on_(std::move(goes_on)) {}
+  EtcdSnapshotSource(bolt::Input input, kv::Table* index, ProgressCallback on_progress)
+      : file_(std::move(input)), index_(index), on_progress_(std::move(on_progress)) {}
 
   [[nodiscard]] Result<Revision> Begin() override;
   [[nodiscard]] Result<Item> Next() override;
-  [[nodiscard]] std::string Where() const override;
+  [[nodiscard]] std::string Location() const override;
   [[nodiscard]] std::uint64_t bytes() const override { return file_.input().bytes; }
   [[nodiscard]] std::uint64_t read_bytes() const override { return read_bytes_; }
 
@@ -61,28 +61,28 @@ class ImportSnapshot final : public ImportSource {
   [[nodiscard]] const SnapshotRemarks& remarks() const { return remarks_; }
 
  private:
-  Status CheckSum();
-  Result<Hash> HashOf(bolt::Extent extent, bool shown);
-  Status Note(std::string_view bucket, const bolt::Element& element);
-  Status NoteKey(const bolt::Element& element);
-  Status NoteCompaction(const bolt::Element& element);
+  Status VerifyChecksum();
+  Result<Hash> HashExtent(bolt::Extent extent, bool report_progress);
+  Status VisitElement(std::string_view bucket, const bolt::Element& element);
+  Status IndexKey(const bolt::Element& element);
+  Status RecordCompaction(const bolt::Element& element);
   /// `record` is empty for a deleted key.
-  Status Index(const std::string& row, bolt::Extent record);
+  Status AddIndexRow(const std::string& row, bolt::Extent record);
   /// Reads the next batch of index rows into pending_.
   void Refill();
-  Result<Item> LeaseAt(bolt::Extent extent);
-  Result<Item> KeyAt(bolt::Extent extent);
+  Result<Item> ReadLease(bolt::Extent extent);
+  Result<Item> ReadKey(bolt::Extent extent);
 
   bolt::FileReader file_;
   kv::Table* index_;
-  GoesOn goes_on_;
+  ProgressCallback on_progress_;
   SnapshotRemarks remarks_;
   Revision revision_ = 1;  // etcd's revision before its first write.
-  std::uint64_t indexed_ = 0;
+  std::uint64_t indexed_rows_ = 0;
   std::string next_row_;                               // Empty at the end of the index.
-  std::deque<std::pair<char, bolt::Extent>> waiting_;  // Row prefix and record.
+  std::deque<std::pair<char, bolt::Extent>> pending_;  // Row prefix and record.
   std::set<api::LeaseId> leases_;                      // At most kMaxLeases + 1.
-  Revision at_ = 0;                                    // 0 until the first key is read.
+  Revision item_revision_ = 0;                         // 0 until the first key is read.
   std::uint64_t read_bytes_ = 0;
 };
 

@@ -12,14 +12,14 @@
 
 namespace cairn::offline {
 
-struct GivenLease {
+struct ImportedLease {
   api::LeaseId id = 0;
   std::uint64_t seconds = 0;
 };
 
 /// An entry whose key or value exceeds the size limit, and was therefore not read in full.
 struct OversizedKey {
-  std::string front = {};  ///< The key, or its first bytes.
+  std::string key_prefix = {};  ///< The key, or its first bytes.
   std::uint64_t key_bytes = 0;
   std::uint64_t value_bytes = 0;
 };
@@ -28,7 +28,7 @@ class ImportSource {
  public:
   struct End {};
   /// The import uses an entry's key, value, revision, created, version and lease.
-  using Item = std::variant<End, GivenLease, api::Entry, OversizedKey>;
+  using Item = std::variant<End, ImportedLease, api::Entry, OversizedKey>;
 
   virtual ~ImportSource() = default;
 
@@ -37,7 +37,7 @@ class ImportSource {
   /// Returns End if the source is complete. Keys come in any order, but each after its lease.
   [[nodiscard]] virtual Result<Item> Next() = 0;
   /// Returns the position of the last item for error messages, such as "line 7".
-  [[nodiscard]] virtual std::string Where() const = 0;
+  [[nodiscard]] virtual std::string Location() const = 0;
   /// Returns the size of the source, or 0 if unknown.
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t read_bytes() const = 0;

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "base/text/text.h"
 #include "cli/offline/verify_state.h"
 #include "core/kv/state_machine.h"
@@ -22,7 +22,7 @@
 namespace cairn::offline {
 namespace {
 
-constexpr Slot kInspectedBlocks = 10;
+constexpr Slot kDefaultInspectedBlocks = 10;
 constexpr std::size_t kMaxIdentityBytes = 65'536;
 
 /// Tests RocksDB's record lock, because the directory's own flock can be tested only by taking it.
@@ -67,18 +67,18 @@ text::Json DiskSummaryJson(const DiskSummary& disk) {
 Result<Inspection> Inspection::Open(const std::string& path) {
   Inspection inspection;
   inspection.disk_.directory = storage::AbsolutePath(path);
-  CAIRN_RETURN_IF_ERROR(inspection.Tolerate(inspection.ReadIdentity(path)));
+  CAIRN_RETURN_IF_ERROR(inspection.RecordDamage(inspection.ReadIdentity(path)));
   CAIRN_RETURN_IF_ERROR(CheckNotRunning(inspection.disk_));
-  Status read = inspection.Tolerate(inspection.ReadLedger());
+  Status read = inspection.RecordDamage(inspection.ReadLedger());
   read = read.ok() && !inspection.ledger_ ? inspection.ReadFragments() : read;
-  read = read.ok() ? inspection.Tolerate(inspection.ReadState()) : read;
+  read = read.ok() ? inspection.RecordDamage(inspection.ReadState()) : read;
   // A node that has started meanwhile deletes files, which would look like damage.
   CAIRN_RETURN_IF_ERROR(CheckNotRunning(inspection.disk_));
   CAIRN_RETURN_IF_ERROR(read);
   return inspection;
 }
 
-Status Inspection::Tolerate(const Status& status) {
+Status Inspection::RecordDamage(const Status& status) {
   if (status.code() != Code::kIntegrity) {
     return status;
   }
@@ -101,7 +101,7 @@ Status Inspection::ReadIdentity(const std::string& given_path) {
   if (identity.status().code() == Code::kIntegrity && !has_ledger) {
     std::error_code error;
     return Status::Usage(
-        system::ShownPath(given_path, disk_.directory) +
+        system::RedactPath(given_path, disk_.directory) +
         (std::filesystem::exists(disk_.directory, error) ? " is not a node's data directory"
                                                          : " does not exist") +
         ". Name the directory of one node, such as data/node1 or cairn-dev/node1.");
@@ -123,7 +123,7 @@ Status Inspection::ReadLedger() {
   disk_.head = ledger_->head();
   disk_.tip_hash = ledger_->tip_hash();
   disk_.base = ledger_->base();
-  const Result<bool> is_marked = storage::Exists(disk_.directory + "/" + storage::kSalvageMark);
+  const Result<bool> is_marked = storage::Exists(disk_.directory + "/" + storage::kSalvageMarkFile);
   return ledger_->holes().empty() && !(is_marked.ok() && is_marked.value())
              ? Status::Ok()
              : Status::Integrity(
@@ -132,7 +132,7 @@ Status Inspection::ReadLedger() {
 
 Status Inspection::ReadFragments() {
   auto opened = storage::LedgerFragments::Open(disk_.directory + "/ledger", nullptr);
-  CAIRN_RETURN_IF_ERROR(opened.ok() ? opened->CheckKnown() : opened.status());
+  CAIRN_RETURN_IF_ERROR(opened.ok() ? opened->CheckVersionSupported() : opened.status());
   fragments_ = std::make_unique<storage::LedgerFragments>(std::move(opened).value());
   std::vector<storage::HeadRecord> heads = fragments_->heads();
   if (const auto guard = storage::Guard::Read(disk_.directory + "/guard"); guard.ok()) {
@@ -159,7 +159,7 @@ Status Inspection::ReadState() {
                                            : tables.status();
   }
   CAIRN_RETURN_IF_ERROR(state.ok() ? state.value()->VerifyRow(kv::kPositionRow) : state.status());
-  if (IsOfOlderFormat(*state.value())) {
+  if (HasObsoleteFormat(*state.value())) {
     return Status::Ok();
   }
   const Result<kv::Position> position = kv::PositionOf(*state.value());
@@ -187,7 +187,7 @@ Status Inspection::ReadBlocks(std::optional<Slot> from, std::optional<Slot> to,
   const Slot tip = disk_.head->tip;
   const Slot last = std::min(tip, to.value_or(tip));
   const Slot first =
-      from.value_or(std::max(disk_.base, last - std::min(last, kInspectedBlocks - 1)));
+      from.value_or(std::max(disk_.base, last - std::min(last, kDefaultInspectedBlocks - 1)));
   if (first > last || first < disk_.base) {
     return {first > tip ? Code::kNotFound : Code::kCompacted,
             fmt::format("this directory has only the blocks of slots {} to {}", disk_.base, tip)};
@@ -204,7 +204,7 @@ Status Inspection::ReadBlocks(std::optional<Slot> from, std::optional<Slot> to,
         ledger_ ? ledger_->Read(slot) : fragments_->Find(slot, hashes[slot]);
     if (!block.ok() && (disk_.problems.empty() || block.status().code() != Code::kIntegrity)) {
       CAIRN_RETURN_IF_ERROR(CheckNotRunning(disk_));
-      CAIRN_RETURN_IF_ERROR(Tolerate(block.status()));
+      CAIRN_RETURN_IF_ERROR(RecordDamage(block.status()));
     }
     visit(slot, block.ok() ? block.value() : nullptr);
   }

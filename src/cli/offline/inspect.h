@@ -48,7 +48,7 @@ class Inspection {
 
  private:
   /// Adds a kIntegrity error to the problems and returns OK. Returns any other status unchanged.
-  Status Tolerate(const Status& status);
+  Status RecordDamage(const Status& status);
   Status ReadIdentity(const std::string& given_path);
   Status ReadLedger();
   Status ReadFragments();

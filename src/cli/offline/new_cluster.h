@@ -17,8 +17,8 @@
 #include "base/common/block.h"
 #include "base/common/members.h"
 #include "base/common/version.h"
-#include "cli/offline/new_place.h"
 #include "cli/offline/old_chain.h"
+#include "cli/offline/output_directory.h"
 
 namespace cairn::offline {
 
@@ -35,7 +35,7 @@ struct RebuildOptions {
   /// differ from the chain's members. Learners stay learners, unless no voter would be left.
   std::vector<Member> nodes = {};
   RestorePoint point = {};
-  std::function<Micros()> wall = {};
+  std::function<Micros()> wall_clock = {};
   /// Called periodically with the last slot read and the total bytes read.
   std::function<void(Slot slot, std::uintmax_t bytes)> progress = {};
   /// Called periodically before that, while the base is copied and loaded.
@@ -60,7 +60,7 @@ struct NewDirectory {
 struct NewCluster {
   std::vector<NewDirectory> directories = {};  ///< One for each node, ascending by id.
   std::vector<NodeId> nodes_before = {};       ///< The members at the last kept block.
-  BlockPtr decision = nullptr;
+  BlockPtr closing_block = nullptr;
   Micros time = 0;            ///< The time of the last kept block.
   Revision revision = 0;      ///< The revision after the last kept block.
   Revision new_revision = 0;  ///< The revision after the closing block.
@@ -84,6 +84,6 @@ struct NewCluster {
 /// wrong. Returns kOther if space is short or a file can't be written. Passes on the errors of
 /// `chain`. A disk failure while writing blocks terminates the process (storage::Ledger::Commit);
 /// no node starts on the partial output, and the next attempt removes it.
-[[nodiscard]] Result<NewCluster> Rebuild(OldChain* chain, const RebuildOptions& options);
+[[nodiscard]] Result<NewCluster> RebuildCluster(OldChain* chain, const RebuildOptions& options);
 
 }  // namespace cairn::offline

@@ -10,7 +10,7 @@
 #include "cli/offline/scratch_state.h"
 #include "core/chain/closing.h"
 #include "core/chain/ed25519.h"
-#include "storage/checkpoints/new_checkpoint.h"
+#include "storage/checkpoints/checkpoint_builder.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
 
@@ -18,16 +18,16 @@ namespace cairn::offline {
 namespace {
 
 Status CopyState(const storage::DataDirectory& from, const storage::DataDirectory& to) {
-  Status made = storage::MakeDirectories(to.Sub("state"));
+  Status status = storage::MakeDirectories(to.Sub("state"));
   std::error_code error;
-  if (made.ok()) {
+  if (status.ok()) {
     std::filesystem::copy(from.Sub("state"), to.Sub("state"), error);
   }
-  return error ? storage::SystemError("copy the state to", to.Sub("state"), error.value()) : made;
+  return error ? storage::SystemError("copy the state to", to.Sub("state"), error.value()) : status;
 }
 
-Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirectory& directory,
-                                                      const BlockPtr& genesis, bool read_only) {
+Result<std::unique_ptr<storage::Ledger>> OpenNodeLedger(const storage::DataDirectory& directory,
+                                                        const BlockPtr& genesis, bool read_only) {
   storage::Ledger::Options options;
   options.read_only = read_only;
   options.node = directory.identity().node;
@@ -39,7 +39,7 @@ Result<std::unique_ptr<storage::Ledger>> OpenLedgerOf(const storage::DataDirecto
 
 std::string DirectoryName(NodeId node) { return "node" + std::to_string(node); }
 
-std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes) {
+std::vector<NodeId> MemberIds(const std::vector<Member>& nodes) {
   std::vector<NodeId> ids(nodes.size());
   std::ranges::transform(nodes, ids.begin(), &Member::id);
   return ids;
@@ -48,28 +48,28 @@ std::vector<NodeId> IdsOfNodes(const std::vector<Member>& nodes) {
 Result<std::shared_ptr<storage::CheckpointFile>> StoreCheckpoint(
     const std::string& directory, const checkpoint::IndexPtr& index,
     const std::function<Result<std::string>(std::size_t number)>& part) {
-  const auto file = storage::NewCheckpoint::Begin(directory, index);
+  const auto file = storage::CheckpointBuilder::Begin(directory, index);
   Status status = file.status();
-  for (std::size_t number = 0; status.ok() && number < index->parts(); ++number) {
+  for (std::size_t number = 0; status.ok() && number < index->part_count(); ++number) {
     const Result<std::string> bytes = part(number);
-    status = bytes.ok() ? file.value()->Put(number, bytes.value()) : bytes.status();
+    status = bytes.ok() ? file.value()->PutPart(number, bytes.value()) : bytes.status();
   }
   return status.ok() ? file.value()->Finish() : status;
 }
 
-Status NewDirectories::Make() {
+Status NewDirectories::Create() {
   for (const NodeId node : ids_) {
-    auto directory = storage::DataDirectory::Open(place_ + "/" + DirectoryName(node),
+    auto directory = storage::DataDirectory::Open(parent_ + "/" + DirectoryName(node),
                                                   genesis_->hash, parameters_.name, node);
     CAIRN_RETURN_IF_ERROR(directory.status());
-    const Result<chain::SignerSeed> seed = storage::SigningSeedOf(directory.value());
+    const Result<chain::SignerSeed> seed = storage::LoadOrCreateSigningSeed(directory.value());
     CAIRN_RETURN_IF_ERROR(seed.status());
-    nodes_[node] = {directory->identity().incarnation, chain::PublicHalf(seed.value())};
+    nodes_[node] = {directory->identity().incarnation, chain::DerivePublicKey(seed.value())};
     directories_.push_back(std::move(directory).value());
   }
-  CAIRN_RETURN_IF_ERROR(storage::ReplaceFile(place_ + "/" + storage::kUnfinishedMark, ""));
+  CAIRN_RETURN_IF_ERROR(storage::ReplaceFile(parent_ + "/" + storage::kUnfinishedMark, ""));
   CAIRN_RETURN_IF_ERROR(OpenLedgers());
-  auto state = storage::State::Open(first(), {.writes_tallies = true});
+  auto state = storage::State::Open(first_path(), {.writes_tallies = true});
   CAIRN_RETURN_IF_ERROR(state.status());
   state_ = std::move(state).value();
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
@@ -79,12 +79,14 @@ Status NewDirectories::Make() {
 
 Status NewDirectories::SetBase(
     const std::shared_ptr<storage::CheckpointFile>& file,
-    const std::function<void(std::uint64_t done, std::uint64_t all)>& progress) {
+    const std::function<void(std::uint64_t done, std::uint64_t total)>& progress) {
   const checkpoint::IndexPtr& index = file->index();
   // The file is copied for each node but the first, and loaded once.
-  const std::uint64_t all = index->file_bytes() * directories_.size();
+  const std::uint64_t total = index->file_bytes() * directories_.size();
   std::uint64_t done = 0;
-  const auto count = [&](std::size_t bytes) { progress(done = std::min(all, done + bytes), all); };
+  const auto count = [&](std::size_t bytes) {
+    progress(done = std::min(total, done + bytes), total);
+  };
   machine_.reset();
   CAIRN_RETURN_IF_ERROR(base_->Set(file));
   if (base_->blocks().front()->hash != genesis_->hash) {
@@ -92,16 +94,16 @@ Status NewDirectories::SetBase(
                              " is of another cluster");
   }
   const auto part = [&](std::size_t number) {
-    count(index->LengthOf(number));
+    count(index->PartLength(number));
     return file->reader().ReadPart(number);
   };
   for (const storage::DataDirectory& directory : std::span(directories_).subspan(1)) {
     CAIRN_RETURN_IF_ERROR(StoreCheckpoint(directory.path(), index, part).status());
   }
   CAIRN_RETURN_IF_ERROR(state_->LoadBase(file->reader(), count));
-  CAIRN_RETURN_IF_ERROR(CheckStateOfBase(*state_, *base_->blocks().back()));
+  CAIRN_RETURN_IF_ERROR(CheckBaseState(*state_, *base_->blocks().back()));
   machine_ = std::make_unique<kv::StateMachine>(state_.get(), parameters_.max_sessions);
-  replica::LedgerWrite write = WriteOf({}, index->slot());
+  replica::LedgerWrite write = MakeLedgerWrite({}, index->slot());
   write.base = {base_->blocks().back(), index->digest(), index->version()};
   for (const auto& ledger : ledgers_) {
     ledger->Commit(write);
@@ -111,7 +113,7 @@ Status NewDirectories::SetBase(
 
 Status NewDirectories::OpenLedgers() {
   for (const storage::DataDirectory& directory : directories_) {
-    auto ledger = OpenLedgerOf(directory, genesis_, false);
+    auto ledger = OpenNodeLedger(directory, genesis_, false);
     CAIRN_RETURN_IF_ERROR(ledger.status());
     ledger.value()->MoveHead();
     ledgers_.emplace_back(std::move(ledger).value())->SetLogging(false);
@@ -119,7 +121,7 @@ Status NewDirectories::OpenLedgers() {
   return Status::Ok();
 }
 
-replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks, Slot tip) const {
+replica::LedgerWrite NewDirectories::MakeLedgerWrite(std::vector<BlockPtr> blocks, Slot tip) const {
   // Use the first ballot of a new incarnation. It need not exceed the old nodes' promises: they are
   // not in the new cluster, and a bad message may have driven their ballots to the highest round.
   const Ballot ballot{1, nodes_.begin()->first, nodes_.begin()->second.incarnation};
@@ -132,7 +134,7 @@ replica::LedgerWrite NewDirectories::WriteOf(std::vector<BlockPtr> blocks, Slot 
 
 void NewDirectories::Append(const std::vector<BlockPtr>& blocks,
                             const std::function<void()>& apply) {
-  const replica::LedgerWrite write = WriteOf(blocks, blocks.back()->slot());
+  const replica::LedgerWrite write = MakeLedgerWrite(blocks, blocks.back()->slot());
   std::future<void> others = std::async([&] {
     for (const auto& ledger : std::span(ledgers_).subspan(1)) {
       ledger->Commit(write);
@@ -143,15 +145,15 @@ void NewDirectories::Append(const std::vector<BlockPtr>& blocks,
   others.get();
 }
 
-void NewDirectories::Close(const BlockPtr& closing) {
-  replica::LedgerWrite write = WriteOf({closing}, closing->slot());
+void NewDirectories::AppendClosingBlock(const BlockPtr& closing) {
+  replica::LedgerWrite write = MakeLedgerWrite({closing}, closing->slot());
   write.promise = true;
   write.head.decided = closing->slot();
   for (const auto& ledger : ledgers_) {
     // A node needs one head in its log to detect foreign logs (storage/ledger/mixed_files.h).
     ledger->SetLogging(true);
     ledger->Commit(write);
-    if (chain::SkipIn(*closing)) {
+    if (chain::FindSkipTarget(*closing)) {
       ledger->SetEra(closing->hash);
     }
   }
@@ -161,13 +163,14 @@ void NewDirectories::Close(const BlockPtr& closing) {
 Status NewDirectories::FinishLedgers() {
   ledgers_.clear();
   for (const storage::DataDirectory& directory : directories_) {
-    CAIRN_RETURN_IF_ERROR(OpenLedgerOf(directory, genesis_, true).status());
+    CAIRN_RETURN_IF_ERROR(OpenNodeLedger(directory, genesis_, true).status());
     CAIRN_RETURN_IF_ERROR(storage::SyncFiles(directory.Sub("ledger")));
   }
   return Status::Ok();
 }
 
-Status NewDirectories::Finish(const std::function<Status(const std::string& directory)>& add) {
+Status NewDirectories::Finish(
+    const std::function<Status(const std::string& directory)>& add_files) {
   Status status = state_->Flush();
   machine_.reset();
   state_.reset();
@@ -182,10 +185,10 @@ Status NewDirectories::Finish(const std::function<Status(const std::string& dire
   const Status ledgers = checked.get();
   CAIRN_RETURN_IF_ERROR(status.ok() ? ledgers : status);
   for (const storage::DataDirectory& directory : directories_) {
-    CAIRN_RETURN_IF_ERROR(add ? add(directory.path()) : Status::Ok());
+    CAIRN_RETURN_IF_ERROR(add_files ? add_files(directory.path()) : Status::Ok());
     CAIRN_RETURN_IF_ERROR(storage::SyncDirectory(directory.path()));
   }
-  return storage::SyncDirectory(place_);
+  return storage::SyncDirectory(parent_);
 }
 
 }  // namespace cairn::offline

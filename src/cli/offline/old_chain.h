@@ -17,12 +17,12 @@ namespace cairn::offline {
 class OldChain {
  public:
   /// Next ends a batch with the block that reaches either limit. Each ledger syncs once per batch.
-  static constexpr std::size_t kPieceBlocks = 4096;
-  static constexpr std::size_t kPieceBytes = std::size_t{4} << 20;
+  static constexpr std::size_t kMaxBatchBlocks = 4096;
+  static constexpr std::size_t kMaxBatchBytes = std::size_t{4} << 20;
 
   /// Null if the chain begins at genesis.
   using Base = std::shared_ptr<storage::CheckpointFile>;
-  using Progress = std::function<void(std::uint64_t done, std::uint64_t all)>;
+  using Progress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
   virtual ~OldChain() = default;
 
@@ -31,7 +31,7 @@ class OldChain {
   /// Returns the approximate size of the base and blocks, or 0 if unknown.
   [[nodiscard]] virtual std::uintmax_t bytes() const = 0;
   /// Returns how many of the blocks up to `tip` are not known to be decided.
-  [[nodiscard]] virtual Slot DoubtedUpTo(Slot /*tip*/) const { return 0; }
+  [[nodiscard]] virtual Slot CountUndecided(Slot /*tip*/) const { return 0; }
   /// Returns when a majority signed the last block, or 0. Requires: Next has reached the end.
   [[nodiscard]] virtual Micros signed_at() const { return 0; }
 

@@ -17,7 +17,7 @@
 #include "base/text/lines.h"
 #include "base/text/text.h"
 #include "cli/offline/new_cluster.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 #include "cli/offline/new_directories.h"
 #include "cli/offline/survivor_chain.h"
 #include "cli/offline/survivors.h"
@@ -29,9 +29,9 @@
 namespace cairn::offline {
 namespace {
 
-constexpr int kMostNames = 1000;
+constexpr int kMaxRenameAttempts = 1000;
 
-constexpr char kWarning[] =
+constexpr char kDataLossWarning[] =
     "What may be lost: anything that only the missing nodes had accepted. Writes that were\n"
     "acknowledged after {} last heard from the others (its last block is of {})\n"
     "may be lost, and their number is unknown. Name the directory of every other node that\n"
@@ -68,8 +68,8 @@ std::string SurvivorText(const Survivor& survivor) {
   for (const std::string& torn : survivor.torn) {
     text += "  torn           " + torn + "\n";
   }
-  if (!survivor.flaw.empty()) {
-    text += "  not whole      " + survivor.flaw + "\n";
+  if (!survivor.startup_error.empty()) {
+    text += "  not whole      " + survivor.startup_error + "\n";
   }
   for (const storage::ReadableChain::Gap& gap : survivor.ledger->gaps()) {
     text += fmt::format("  lost           slots {}..{}\n", gap.first, gap.last);
@@ -78,21 +78,21 @@ std::string SurvivorText(const Survivor& survivor) {
 }
 
 /// Returns the highest slot that a survivor is known to have had, but has lost or discards.
-Slot HighestLost(const Survivors& survivors) {
+Slot HighestLostSlot(const Survivors& survivors) {
   Slot highest = 0;
   for (const Survivor& survivor : survivors.all) {
-    highest =
-        std::max(highest, survivor.remembered > survivor.head().tip ? survivor.remembered : 0);
+    highest = std::max(
+        highest, survivor.max_recorded_slot > survivor.head().tip ? survivor.max_recorded_slot : 0);
   }
   return highest;
 }
 
-Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
+Result<std::vector<Member>> NodesToRecover(const RecoverOptions& options,
                                            const Survivors& survivors, const Members& members) {
-  if (command.config.empty()) {
-    return members.all;
+  if (options.config.empty()) {
+    return members.entries;
   }
-  const Result<std::string> path = config::FindClusterFile(command.config);
+  const Result<std::string> path = config::FindClusterFile(options.config);
   const Result<config::Cluster> file =
       path.ok() ? config::LoadCluster(path.value()) : path.status();
   CAIRN_RETURN_IF_ERROR(file.status());
@@ -102,16 +102,16 @@ Result<std::vector<Member>> NodesToRecover(const RecoverCommand& command,
         "cluster; its nodes, addresses and keys may be new.",
         file->path, text::Quote(file->name), text::Quote(survivors.parameters.name)));
   }
-  return config::TableEntriesOf(file.value());
+  return config::ToMemberEntries(file.value());
 }
 
 /// Describes what the operator must know before deciding. `nodes` are those of the new cluster.
-std::string Situation(const Survivors& survivors, std::size_t chosen, const Members& members,
-                      const std::vector<Member>& nodes) {
+std::string DescribeSituation(const Survivors& survivors, std::size_t chosen,
+                              const Members& members, const std::vector<Member>& nodes) {
   const chain::GenesisParameters& cluster = survivors.parameters;
   std::string text =
       fmt::format("cluster {} of {} (genesis {})\n\n", text::Quote(cluster.name),
-                  text::NodesText(IdsOfNodes(members.all)), survivors.genesis->hash.Hex());
+                  text::NodesText(MemberIds(members.entries)), survivors.genesis->hash.Hex());
   for (const Survivor& survivor : survivors.all) {
     text += SurvivorText(survivor);
   }
@@ -122,7 +122,7 @@ std::string Situation(const Survivors& survivors, std::size_t chosen, const Memb
         "has the greatest (accepted ballot, last block), or continues that one\n",
         best.name());
   }
-  const Slot lost = HighestLost(survivors);
+  const Slot lost = HighestLostSlot(survivors);
   if (lost > best.head().tip) {
     text += fmt::format(
         "\nMISSING: slots {}..{}. A head, a guard or a state here remembers them, but the new "
@@ -130,33 +130,34 @@ std::string Situation(const Survivors& survivors, std::size_t chosen, const Memb
         "will not have them. Writes in them may have been acknowledged.\n",
         best.head().tip + 1, lost);
   }
-  const auto whole =
+  const auto intact =
       static_cast<std::size_t>(std::ranges::count_if(survivors.all, [&](const Survivor& each) {
-        const Incarnation life = each.directory->identity().incarnation;
+        const Incarnation incarnation = each.directory->identity().incarnation;
         const Member* const member = members.Find(each.node());
-        return each.flaw.empty() && each.head().tip > 0 && member != nullptr && member->votes() &&
-               members.RemovalOf(each.node(), life) == nullptr;
+        return each.startup_error.empty() && each.head().tip > 0 && member != nullptr &&
+               member->is_voter() && members.FindRemoval(each.node(), incarnation) == nullptr;
       }));
   const std::size_t voters = members.CountVoters();
   // Advise a normal restart only if no block is lost: the nodes would wait for it forever.
-  if (whole >= QuorumOf(voters) && lost <= best.head().tip) {
+  if (intact >= QuorumOf(voters) && lost <= best.head().tip) {
     text += fmt::format(
         "\nSTOP: directories of {} of {} nodes are here. If {} of them were never wiped or "
         "replaced, "
         "start these nodes instead: a majority recovers by itself, and loses nothing.\n",
-        whole, voters, QuorumOf(voters));
+        intact, voters, QuorumOf(voters));
   }
-  if (IdsOfNodes(nodes) != IdsOfNodes(members.all)) {
-    text += "\nThe new cluster has other members: " + text::NodesText(IdsOfNodes(nodes)) + ".\n";
+  if (MemberIds(nodes) != MemberIds(members.entries)) {
+    text += "\nThe new cluster has other members: " + text::NodesText(MemberIds(nodes)) + ".\n";
   }
   return text + "\n" +
-         fmt::format(kWarning, fmt::format("node {}", best.node()), text::TimeText(best.time));
+         fmt::format(kDataLossWarning, fmt::format("node {}", best.node()),
+                     text::TimeText(best.time));
 }
 
-Status CheckName(const RecoverCommand& command, const std::string& name, std::istream& in,
-                 std::ostream& err) {
-  std::string typed = command.cluster_name.value_or("");
-  if (!command.cluster_name) {
+Status ConfirmClusterName(const RecoverOptions& options, const std::string& name, std::istream& in,
+                          std::ostream& err) {
+  std::string typed = options.cluster_name.value_or("");
+  if (!options.cluster_name) {
     err << "\nType the name of the cluster to continue; anything else cancels: " << std::flush;
     std::array<char, 1024> line{};  // Longer than any cluster name.
     in.getline(line.data(), line.size());
@@ -176,14 +177,14 @@ Status CheckName(const RecoverCommand& command, const std::string& name, std::is
 
 /// Returns true if the path exists or can't be checked. Only the printed commands depend on this,
 /// and whoever runs them sees any conflict.
-bool Stands(const std::string& path) {
+bool MayExist(const std::string& path) {
   const Result<bool> exists = storage::Exists(path);
   return !exists.ok() || exists.value();
 }
 
-std::string FreeName(const std::string& path) {
+std::string UnusedRenameTarget(const std::string& path) {
   std::string name = path + ".before-recovery";
-  for (int number = 2; number < kMostNames && Stands(name); ++number) {
+  for (int number = 2; number < kMaxRenameAttempts && MayExist(name); ++number) {
     name = fmt::format("{}.before-recovery-{}", path, number);
   }
   return name;
@@ -191,7 +192,7 @@ std::string FreeName(const std::string& path) {
 
 /// Returns the node's default data directory beside the survivor's, or a placeholder if the
 /// survivor's directory does not have the default name.
-std::string PlaceOf(NodeId node, const Survivor& survivor) {
+std::string GuessDataDirectory(NodeId node, const Survivor& survivor) {
   const std::filesystem::path path(survivor.path());
   const bool usual = path.filename() == fmt::format("node{}", survivor.node());
   return usual ? (path.parent_path() / fmt::format("node{}", node)).string()
@@ -199,27 +200,28 @@ std::string PlaceOf(NodeId node, const Survivor& survivor) {
 }
 
 /// Returns the shell commands that replace the node's old directory with the new one.
-std::vector<std::string> CommandsFor(const NewDirectory& directory, const Survivor& survivor) {
-  const std::string place = PlaceOf(directory.node, survivor);
+std::vector<std::string> MoveCommands(const NewDirectory& directory, const Survivor& survivor) {
+  const std::string data_directory = GuessDataDirectory(directory.node, survivor);
   std::vector<std::string> commands;
-  if (place.front() != '/' || Stands(place)) {
-    commands.push_back("mv -T " + ShellWord(place) + " " + ShellWord(FreeName(place)));
+  if (data_directory.front() != '/' || MayExist(data_directory)) {
+    commands.push_back("mv -T " + ShellQuote(data_directory) + " " +
+                       ShellQuote(UnusedRenameTarget(data_directory)));
   }
-  commands.push_back("mv -T " + ShellWord(directory.path) + " " + ShellWord(place));
+  commands.push_back("mv -T " + ShellQuote(directory.path) + " " + ShellQuote(data_directory));
   return commands;
 }
 
-std::string MadeText(const NewCluster& made, const Survivor& survivor) {
-  const std::filesystem::path first(made.directories.front().path);
+std::string RecoveryResultText(const NewCluster& result, const Survivor& survivor) {
+  const std::filesystem::path first(result.directories.front().path);
   std::string text = fmt::format(
       "made in {}: a directory for each node, with the chain of node {} up to slot {} and, at slot "
       "{}, the block that names the new incarnations\n\n"
       "Move them into place while no node is running (if a node is on another machine, copy its "
       "complete directory there):\n\n",
-      first.parent_path().string(), survivor.node(), made.decision->slot() - 1,
-      made.decision->slot());
-  for (const NewDirectory& directory : made.directories) {
-    for (const std::string& line : CommandsFor(directory, survivor)) {
+      first.parent_path().string(), survivor.node(), result.closing_block->slot() - 1,
+      result.closing_block->slot());
+  for (const NewDirectory& directory : result.directories) {
+    for (const std::string& line : MoveCommands(directory, survivor)) {
       text += "  " + line + "\n";
     }
   }
@@ -227,11 +229,12 @@ std::string MadeText(const NewCluster& made, const Survivor& survivor) {
          fmt::format(
              "\nThen start the nodes. `cairn chain --from {0} --to {0}` shows the "
              "decision.\n\n",
-             made.decision->slot()) +
-         ConsequencesText(made);
+             result.closing_block->slot()) +
+         ConsequencesText(result);
 }
 
-text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Survivor& survivor) {
+text::Json RecoveryResultJson(const NewCluster& result, const Survivors& survivors,
+                              const Survivor& survivor) {
   text::Json json;
   json["ok"] = true;
   json["cluster"] = survivors.parameters.name;
@@ -240,19 +243,19 @@ text::Json MadeJson(const NewCluster& made, const Survivors& survivors, const Su
   json["node"] = survivor.node();
   json["decided"] = survivor.decided;
   json["missing"] = nullptr;
-  if (const Slot lost = HighestLost(survivors); lost > survivor.head().tip) {
+  if (const Slot lost = HighestLostSlot(survivors); lost > survivor.head().tip) {
     json["missing"] = {{"first", survivor.head().tip + 1}, {"last", lost}};
   }
-  json.update(NewClusterJson(made));
-  for (std::size_t i = 0; i < made.directories.size(); ++i) {
-    json["nodes"][i]["commands"] = CommandsFor(made.directories[i], survivor);
+  json.update(NewClusterJson(result));
+  for (std::size_t i = 0; i < result.directories.size(); ++i) {
+    json["nodes"][i]["commands"] = MoveCommands(result.directories[i], survivor);
   }
   return json;
 }
 
-int Refuse(const RecoverCommand& command, const Status& status, std::ostream& out,
-           std::ostream& err) {
-  if (command.json) {
+int ReportRecoverError(const RecoverOptions& options, const Status& status, std::ostream& out,
+                       std::ostream& err) {
+  if (options.json) {
     text::Json json;
     json["ok"] = false;
     json["error"] = std::string(CodeName(status.code()));
@@ -266,61 +269,63 @@ int Refuse(const RecoverCommand& command, const Status& status, std::ostream& ou
 
 }  // namespace
 
-int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& out,
+int RunRecover(const RecoverOptions& options, std::istream& in, std::ostream& out,
                std::ostream& err) {
-  const Result<Survivors> survivors = OpenSurvivors(command.directories, command.up_to);
+  const Result<Survivors> survivors = OpenSurvivors(options.directories, options.up_to);
   if (!survivors.ok()) {
-    return Refuse(command, survivors.status(), out, err);
+    return ReportRecoverError(options, survivors.status(), out, err);
   }
   const Result<std::size_t> chosen = ChooseSurvivor(survivors->all);
   if (!chosen.ok()) {
-    return Refuse(command, chosen.status(), out, err);
+    return ReportRecoverError(options, chosen.status(), out, err);
   }
   const Survivor& survivor = survivors->all[chosen.value()];
   const std::filesystem::path first(survivors->all.front().path());
-  const std::string place =
-      command.out.empty() ? (first.parent_path() / "recovered").string() : command.out;
-  SurvivorChain old(survivors.value(), chosen.value());
-  Status may = CheckFree(place);
-  may = may.ok() ? old.CheckFormed() : may;
-  may = may.ok() ? chain::CheckClock(system::WallNow(), survivor.head().tip, survivor.time) : may;
-  if (!may.ok()) {
-    return Refuse(command, may, out, err);
+  const std::string out_path =
+      options.out.empty() ? (first.parent_path() / "recovered").string() : options.out;
+  SurvivorChain old_chain(survivors.value(), chosen.value());
+  Status status = CheckOutputUnused(out_path);
+  status = status.ok() ? old_chain.CheckFormed() : status;
+  status = status.ok() ? chain::CheckClock(system::WallNow(), survivor.head().tip, survivor.time)
+                       : status;
+  if (!status.ok()) {
+    return ReportRecoverError(options, status, out, err);
   }
-  const Members members = old.ReadMembers();
-  const Result<std::vector<Member>> nodes = NodesToRecover(command, survivors.value(), members);
+  const Members members = old_chain.ReadMembers();
+  const Result<std::vector<Member>> nodes = NodesToRecover(options, survivors.value(), members);
   if (!nodes.ok()) {
-    return Refuse(command, nodes.status(), out, err);
+    return ReportRecoverError(options, nodes.status(), out, err);
   }
-  err << Situation(survivors.value(), chosen.value(), members, nodes.value()) << std::flush;
+  err << DescribeSituation(survivors.value(), chosen.value(), members, nodes.value()) << std::flush;
   const std::string& name = survivors->parameters.name;
-  if (const Status typed = CheckName(command, name, in, err); !typed.ok()) {
-    return Refuse(command, typed, out, err);
+  if (const Status typed = ConfirmClusterName(options, name, in, err); !typed.ok()) {
+    return ReportRecoverError(options, typed, out, err);
   }
-  Micros said = system::MonotonicNow();
+  Micros last_report = system::MonotonicNow();
   const auto progress = [&](Slot done, std::uintmax_t /*bytes*/) {
-    if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
-      said = now;
+    if (const Micros now = system::MonotonicNow(); now - last_report > 1'000'000) {
+      last_report = now;
       err << fmt::format("{} of {} blocks are copied\n", done, survivor.head().tip) << std::flush;
     }
   };
-  const auto base_progress = [&](std::uint64_t done, std::uint64_t all) {
-    if (const Micros now = system::MonotonicNow(); now - said > 1'000'000) {
-      said = now;
-      err << fmt::format("{}% of the checkpoint is copied\n", 100 * done / all) << std::flush;
+  const auto base_progress = [&](std::uint64_t done, std::uint64_t total) {
+    if (const Micros now = system::MonotonicNow(); now - last_report > 1'000'000) {
+      last_report = now;
+      err << fmt::format("{}% of the checkpoint is copied\n", 100 * done / total) << std::flush;
     }
   };
-  const Result<NewCluster> made = Rebuild(
-      &old, {place, nodes.value(), {}, system::WallNow, progress, base_progress, command.bump});
-  if (!made.ok()) {
-    return Refuse(command, made.status(), out, err);
+  const Result<NewCluster> result = RebuildCluster(
+      &old_chain,
+      {out_path, nodes.value(), {}, system::WallNow, progress, base_progress, options.bump});
+  if (!result.ok()) {
+    return ReportRecoverError(options, result.status(), out, err);
   }
-  if (command.json) {
-    out << MadeJson(made.value(), survivors.value(), survivor)
+  if (options.json) {
+    out << RecoveryResultJson(result.value(), survivors.value(), survivor)
                .dump(-1, ' ', false, text::Json::error_handler_t::replace)
         << std::endl;
   } else {
-    out << MadeText(made.value(), survivor) << std::flush;
+    out << RecoveryResultText(result.value(), survivor) << std::flush;
   }
   return 0;
 }

@@ -13,7 +13,7 @@
 
 namespace cairn::offline {
 
-struct RecoverCommand {
+struct RecoverOptions {
   std::vector<std::string> directories;
   std::string out;                          ///< Default: `recovered` beside the first directory.
   std::optional<std::string> cluster_name;  ///< If not given, the command asks for it.
@@ -26,7 +26,7 @@ struct RecoverCommand {
 
 /// Prints the result to `out` and everything else to `err`, and returns the exit code. If the
 /// cluster name does not match, changes nothing and returns 2.
-[[nodiscard]] int RunRecover(const RecoverCommand& command, std::istream& in, std::ostream& out,
+[[nodiscard]] int RunRecover(const RecoverOptions& options, std::istream& in, std::ostream& out,
                              std::ostream& err);
 
 }  // namespace cairn::offline

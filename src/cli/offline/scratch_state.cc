@@ -19,8 +19,8 @@
 namespace cairn::offline {
 namespace {
 
-constexpr std::string_view kScratchName = "cairn-verify-";
-constexpr std::string_view kRandomPart = "XXXXXX";
+constexpr std::string_view kScratchPrefix = "cairn-verify-";
+constexpr std::string_view kMkdtempSuffix = "XXXXXX";
 
 /// Returns an invalid descriptor unless the path is an unlocked directory that this user owns.
 storage::FileDescriptor LockFolder(const std::string& path) {
@@ -35,8 +35,8 @@ storage::FileDescriptor LockFolder(const std::string& path) {
 void RemoveLeftovers(const std::string& parent) {
   const auto names = storage::ListNames(parent);
   for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
-    if (!name.starts_with(kScratchName) ||
-        name.size() != kScratchName.size() + kRandomPart.size()) {
+    if (!name.starts_with(kScratchPrefix) ||
+        name.size() != kScratchPrefix.size() + kMkdtempSuffix.size()) {
       continue;
     }
     // A run locks its directory before it creates the table, so one without a table may be in use.
@@ -50,7 +50,7 @@ void RemoveLeftovers(const std::string& parent) {
 
 }  // namespace
 
-Status CheckStateOfBase(const kv::Table& table, const Block& last) {
+Status CheckBaseState(const kv::Table& table, const Block& last) {
   const Status known = kv::CheckFormat(table);
   const Result<kv::Position> position = known.ok() ? kv::PositionOf(table) : known;
   return !position.ok() || (position->applied == last.slot() && position->hash == last.hash)
@@ -66,9 +66,9 @@ ScratchState::~ScratchState() {
   (void)storage::DeleteTree(path_);
 }
 
-Status ScratchState::CheckRoom(std::uintmax_t bytes) const {
-  std::error_code unknown;
-  const std::uintmax_t free = std::filesystem::space(path_, unknown).available;
+Status ScratchState::CheckFreeSpace(std::uintmax_t bytes) const {
+  std::error_code ignored;
+  const std::uintmax_t free = std::filesystem::space(path_, ignored).available;
   return free >= bytes
              ? Status::Ok()
              : Status::Other(fmt::format("it may take {} MiB, and {} has {} MiB free", bytes >> 20,
@@ -79,13 +79,13 @@ Result<std::unique_ptr<ScratchState>> ScratchState::Make(std::uintmax_t bytes,
                                                          storage::State::Options options) {
   const std::string parent = system::ScratchFolder();
   RemoveLeftovers(parent);
-  std::string path = fmt::format("{}/{}{}", parent, kScratchName, kRandomPart);
+  std::string path = fmt::format("{}/{}{}", parent, kScratchPrefix, kMkdtempSuffix);
   if (::mkdtemp(path.data()) == nullptr) {
     return Status::Other("can't create a directory in " + parent + ": " +
                          storage::ErrnoText(errno));
   }
   std::unique_ptr<ScratchState> scratch(new ScratchState(path));
-  CAIRN_RETURN_IF_ERROR(scratch->CheckRoom(bytes));
+  CAIRN_RETURN_IF_ERROR(scratch->CheckFreeSpace(bytes));
   options.name = "replay";
   auto state = storage::State::Open(path, options);
   CAIRN_RETURN_IF_ERROR(state.status());

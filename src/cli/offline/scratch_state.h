@@ -14,7 +14,7 @@ namespace cairn::offline {
 
 /// Validates a table that was loaded from a checkpoint that is not yet authenticated. Returns an
 /// error if kv::CheckFormat fails, and kIntegrity if the table is not the state after block `last`.
-[[nodiscard]] Status CheckStateOfBase(const kv::Table& table, const Block& last);
+[[nodiscard]] Status CheckBaseState(const kv::Table& table, const Block& last);
 
 class ScratchState {
  public:
@@ -29,7 +29,7 @@ class ScratchState {
 
   [[nodiscard]] storage::State* state() const { return state_.get(); }
   /// Returns kOther if the directory has fewer than `bytes` free.
-  [[nodiscard]] Status CheckRoom(std::uintmax_t bytes) const;
+  [[nodiscard]] Status CheckFreeSpace(std::uintmax_t bytes) const;
   /// Returns the directory. The caller may put other files there.
   [[nodiscard]] const std::string& path() const { return path_; }
 

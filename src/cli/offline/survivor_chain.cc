@@ -60,29 +60,30 @@ std::optional<std::pair<BlockPtr, Members>> MembersAtBase(const Survivor& owner)
 Members SurvivorChain::ReadMembers() const {
   // Start at the highest block of the chain for which a state or a base records the members.
   BlockPtr block = survivors_.genesis;
-  Members members = Founders(survivors_.parameters.nodes);
+  Members members = InitialMembers(survivors_.parameters.nodes);
   for (const Survivor& survivor : survivors_.all) {
-    const std::optional<MembersAtBlock>& state = survivor.by_state;
+    const std::optional<MembersAtBlock>& state = survivor.state_members;
     if (state && state->slot > block->slot() && state->slot <= chosen_.head().tip) {
-      const Result<BlockPtr> its = chosen_.ledger->Read(state->slot);
-      if (its.ok() && its.value() != nullptr && its.value()->hash == state->hash) {
-        block = its.value();
+      const Result<BlockPtr> state_block = chosen_.ledger->Read(state->slot);
+      if (state_block.ok() && state_block.value() != nullptr &&
+          state_block.value()->hash == state->hash) {
+        block = state_block.value();
         members = state->members;
       }
     }
-    if (survivor.base() > block->slot() && HasBaseOf(survivor)) {
+    if (survivor.base() > block->slot() && ContainsBaseOf(survivor)) {
       std::tie(block, members) = MembersAtBase(survivor).value_or(std::pair(block, members));
     }
   }
   while (block->slot() < chosen_.head().tip) {
-    const Result<BlockPtr> next = Above(*block);
+    const Result<BlockPtr> next = ReadBlockAfter(*block);
     if (!next.ok()) {
       break;
     }
     block = next.value();
     members = MembersAfter(std::move(members), *block);
   }
-  return members.all.empty() ? Founders(survivors_.parameters.nodes) : members;
+  return members.entries.empty() ? InitialMembers(survivors_.parameters.nodes) : members;
 }
 
 Status SurvivorChain::CheckFormed() const {
@@ -96,7 +97,7 @@ Status SurvivorChain::CheckFormed() const {
         chosen_.base(), chosen_.ledger->path()));
   }
   const bool member = std::ranges::any_of(survivors_.all, [](const Survivor& each) {
-    return each.directory->identity().formed || each.remembered > 1;
+    return each.directory->identity().formed || each.max_recorded_slot > 1;
   });
   return Status::Usage(
       "the chain in " + chosen_.ledger->path() + " has only the genesis block" +
@@ -111,21 +112,22 @@ std::uintmax_t SurvivorChain::bytes() const {
          storage::BytesOfFiles(storage::CheckpointFolder(chosen_.path()));
 }
 
-Slot SurvivorChain::DoubtedUpTo(Slot tip) const {
+Slot SurvivorChain::CountUndecided(Slot tip) const {
   // The chosen chain contains every block that any survivor knows to be decided.
   const Slot decided = std::ranges::max_element(survivors_.all, {}, &Survivor::decided)->decided;
   return tip - std::min(tip, decided);
 }
 
-bool SurvivorChain::HasBaseOf(const Survivor& owner) const {
+bool SurvivorChain::ContainsBaseOf(const Survivor& owner) const {
   const Slot slot = owner.base();
   if (slot == 0 || slot > chosen_.head().tip) {
     return false;
   }
-  const Result<BlockPtr> mine = chosen_.ledger->Read(slot);
-  const Result<BlockPtr> its = owner.ledger->Read(slot);
-  return !mine.ok() || !its.ok() || mine.value() == nullptr || its.value() == nullptr ||
-         chosen_.ledger->InDoubt(slot) || mine.value()->hash == its.value()->hash;
+  const Result<BlockPtr> chosen_block = chosen_.ledger->Read(slot);
+  const Result<BlockPtr> owner_block = owner.ledger->Read(slot);
+  return !chosen_block.ok() || !owner_block.ok() || chosen_block.value() == nullptr ||
+         owner_block.value() == nullptr || chosen_.ledger->IsSuspect(slot) ||
+         chosen_block.value()->hash == owner_block.value()->hash;
 }
 
 Result<OldChain::Base> SurvivorChain::CopyBaseOf(const Survivor& owner,
@@ -149,7 +151,7 @@ Result<OldChain::Base> SurvivorChain::CopyBaseOf(const Survivor& owner,
   }
   const checkpoint::IndexPtr& index = files.front()->index();
   return StoreCheckpoint(directory, index, [&](std::size_t number) {
-    progress(index->OffsetOf(number), index->file_bytes());
+    progress(index->PartOffset(number), index->file_bytes());
     Result<std::string> part = files.front()->reader().ReadPart(number);
     for (auto file = files.begin() + 1; !part.ok() && file != files.end(); ++file) {
       part = (*file)->reader().ReadPart(number);
@@ -161,7 +163,7 @@ Result<OldChain::Base> SurvivorChain::CopyBaseOf(const Survivor& owner,
 Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const Progress& progress) {
   std::map<Slot, const Survivor*, std::greater<>> owners;
   for (const Survivor& survivor : survivors_.all) {
-    if (HasBaseOf(survivor)) {
+    if (ContainsBaseOf(survivor)) {
       owners.try_emplace(survivor.base(), &survivor);
     }
   }
@@ -192,9 +194,9 @@ Result<OldChain::Base> SurvivorChain::Open(const std::string& directory, const P
 Result<std::vector<BlockPtr>> SurvivorChain::Next() {
   CAIRN_RETURN_IF_ERROR(CheckFormed());
   std::vector<BlockPtr> blocks;
-  for (std::size_t bytes = 0;
-       last_->slot() < chosen_.head().tip && blocks.size() < kPieceBlocks && bytes < kPieceBytes;) {
-    Result<BlockPtr> block = Above(*last_);
+  for (std::size_t bytes = 0; last_->slot() < chosen_.head().tip &&
+                              blocks.size() < kMaxBatchBlocks && bytes < kMaxBatchBytes;) {
+    Result<BlockPtr> block = ReadBlockAfter(*last_);
     CAIRN_RETURN_IF_ERROR(block.status());
     last_ = blocks.emplace_back(std::move(block).value());
     bytes += last_->encoded.size();
@@ -204,19 +206,19 @@ Result<std::vector<BlockPtr>> SurvivorChain::Next() {
 
 /// If the chosen survivor's block is uncertain or pruned, this prefers survivors that know the slot
 /// to be decided.
-Result<BlockPtr> SurvivorChain::Above(const Block& below) const {
-  const Slot slot = below.slot() + 1;
+Result<BlockPtr> SurvivorChain::ReadBlockAfter(const Block& parent) const {
+  const Slot slot = parent.slot() + 1;
   std::vector<const Survivor*> sources = {&chosen_};
-  if (chosen_.ledger->InDoubt(slot) || slot < chosen_.base()) {
+  if (chosen_.ledger->IsSuspect(slot) || slot < chosen_.base()) {
     for (const Survivor& other : survivors_.all) {
-      const bool certain = slot <= other.decided && !other.ledger->InDoubt(slot);
+      const bool certain = slot <= other.decided && !other.ledger->IsSuspect(slot);
       sources.insert(certain ? sources.begin() : sources.end(), &other);
     }
   }
   for (const Survivor* source : sources) {
     Result<BlockPtr> block = source->ledger->Read(slot);
     if (!block.ok() ||
-        (block.value() != nullptr && chain::VerifyLink(below, *block.value()).ok())) {
+        (block.value() != nullptr && chain::VerifyLink(parent, *block.value()).ok())) {
       return block;
     }
   }

@@ -20,7 +20,7 @@ class SurvivorChain final : public OldChain {
 
   [[nodiscard]] const BlockPtr& genesis() const override { return survivors_.genesis; }
   [[nodiscard]] std::uintmax_t bytes() const override;
-  [[nodiscard]] Slot DoubtedUpTo(Slot tip) const override;
+  [[nodiscard]] Slot CountUndecided(Slot tip) const override;
   /// Returns kIntegrity if all survivors are pruned and no base is readable.
   [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
   /// Returns kIntegrity, naming the slot, for a lost or damaged block. Also fails like CheckFormed.
@@ -29,10 +29,10 @@ class SurvivorChain final : public OldChain {
 
  private:
   /// Returns true if `owner` has a base within the chosen chain, and no block contradicts it.
-  [[nodiscard]] bool HasBaseOf(const Survivor& owner) const;
+  [[nodiscard]] bool ContainsBaseOf(const Survivor& owner) const;
   [[nodiscard]] Result<Base> CopyBaseOf(const Survivor& owner, const std::string& directory,
                                         const Progress& progress) const;
-  [[nodiscard]] Result<BlockPtr> Above(const Block& below) const;
+  [[nodiscard]] Result<BlockPtr> ReadBlockAfter(const Block& parent) const;
 
   const Survivors& survivors_;
   const Survivor& chosen_;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
 #include "core/kv/state_machine.h"
 #include "storage/directory/identity.h"
 #include "storage/files/files.h"
@@ -20,8 +20,8 @@ namespace {
 /// Returns the state's applied position, which is decided even if the ledger's decided slot lags. A
 /// damaged state counts as empty, but an I/O error is returned because the state may know more.
 /// Sets `state_members` if the state is valid.
-Result<kv::Position> AppliedBy(const storage::DataDirectory& directory,
-                               std::optional<MembersAtBlock>* by_state) {
+Result<kv::Position> ReadAppliedPosition(const storage::DataDirectory& directory,
+                                         std::optional<MembersAtBlock>* state_members) {
   storage::State::Options read_only;
   read_only.read_only = true;
   const auto state = storage::State::Open(directory.path(), read_only);
@@ -34,12 +34,12 @@ Result<kv::Position> AppliedBy(const storage::DataDirectory& directory,
     return kv::Position();
   }
   if (std::optional<Members> members = kv::MembersIn(*state.value())) {
-    *by_state = MembersAtBlock{position->applied, position->hash, *std::move(members)};
+    *state_members = MembersAtBlock{position->applied, position->hash, *std::move(members)};
   }
   return position.value();
 }
 
-Slot TipOfGuards(const std::vector<std::string>& paths) {
+Slot MaxGuardTip(const std::vector<std::string>& paths) {
   Slot tip = 0;
   for (const std::string& path : paths) {
     if (const auto guard = storage::Guard::Read(path); guard.ok() && guard.value()) {
@@ -49,15 +49,15 @@ Slot TipOfGuards(const std::vector<std::string>& paths) {
   return tip;
 }
 
-Result<std::vector<std::string>> InQuarantine(const storage::DataDirectory& directory,
-                                              std::string_view beginning) {
+Result<std::vector<std::string>> ListQuarantine(const storage::DataDirectory& directory,
+                                                std::string_view prefix) {
   const auto names = storage::ListNames(directory.Sub("quarantine"));
   if (!names.ok() && names.status().code() != Code::kNotFound) {
     return names.status();
   }
   std::vector<std::string> paths;
   for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
-    if (name.starts_with(beginning)) {
+    if (name.starts_with(prefix)) {
       paths.push_back(directory.Sub("quarantine/" + name));
     }
   }
@@ -66,105 +66,106 @@ Result<std::vector<std::string>> InQuarantine(const storage::DataDirectory& dire
 
 /// Returns true if `survivor` holds every block that `other` knows to be decided. Returns
 /// kIntegrity if they have different decided blocks at that slot.
-Result<bool> Covers(const Survivor& one, const Survivor& other) {
+Result<bool> Covers(const Survivor& survivor, const Survivor& other) {
   const Slot slot = other.decided;
-  if (one.head().tip < slot) {
+  if (survivor.head().tip < slot) {
     return false;
   }
-  const auto mine = one.ledger->Read(slot);
-  const auto its = other.ledger->Read(slot);
-  if (!mine.ok() || !its.ok()) {
-    return mine.ok() ? its.status() : mine.status();
+  const auto block = survivor.ledger->Read(slot);
+  const auto other_block = other.ledger->Read(slot);
+  if (!block.ok() || !other_block.ok()) {
+    return block.ok() ? other_block.status() : block.status();
   }
-  const bool both = mine.value() != nullptr && its.value() != nullptr;
-  if (both && mine.value()->hash == its.value()->hash) {
+  const bool both = block.value() != nullptr && other_block.value() != nullptr;
+  if (both && block.value()->hash == other_block.value()->hash) {
     return true;
   }
-  if (!both || one.decided < slot || one.ledger->InDoubt(slot) || other.ledger->InDoubt(slot)) {
-    return one.decided >= slot;  // Decided blocks are the same everywhere.
+  if (!both || survivor.decided < slot || survivor.ledger->IsSuspect(slot) ||
+      other.ledger->IsSuspect(slot)) {
+    return survivor.decided >= slot;  // Decided blocks are the same everywhere.
   }
-  return Status::Integrity(one.name() + " and " + other.name() + " both know slot " +
+  return Status::Integrity(survivor.name() + " and " + other.name() + " both know slot " +
                            std::to_string(slot) + " as decided, with different blocks: " +
-                           mine.value()->hash.Hex() + " and " + its.value()->hash.Hex() +
+                           block.value()->hash.Hex() + " and " + other_block.value()->hash.Hex() +
                            ". This must never happen: run `cairn verify` on both, and name "
                            "only the one that you trust.");
 }
 
 /// Returns true if `survivor` has the last block of `other` and further blocks.
-bool Continues(const Survivor& one, const Survivor& other) {
-  const auto block = one.ledger->Read(other.head().tip);
-  return one.head().tip > other.head().tip && block.ok() && block.value() != nullptr &&
+bool Continues(const Survivor& survivor, const Survivor& other) {
+  const auto block = survivor.ledger->Read(other.head().tip);
+  return survivor.head().tip > other.head().tip && block.ok() && block.value() != nullptr &&
          block.value()->hash == other.ledger->record().tip_hash;
 }
 
 /// Opens all ledgers of one directory, the current one first.
-class Ledgers {
+class SurvivorScanner {
  public:
-  Ledgers(storage::DataDirectory directory, std::optional<Slot> up_to)
+  SurvivorScanner(storage::DataDirectory directory, std::optional<Slot> up_to)
       : directory_(std::make_shared<storage::DataDirectory>(std::move(directory))), up_to_(up_to) {}
 
   Result<std::vector<Survivor>> Open() {
-    const Result<kv::Position> applied = AppliedBy(*directory_, &by_state_);
-    const auto aside = InQuarantine(*directory_, "ledger-");
-    const auto guards = InQuarantine(*directory_, "guard-");
-    for (const Status& status : {applied.status(), aside.status(), guards.status()}) {
+    const Result<kv::Position> applied = ReadAppliedPosition(*directory_, &state_members_);
+    const auto quarantined = ListQuarantine(*directory_, "ledger-");
+    const auto guards = ListQuarantine(*directory_, "guard-");
+    for (const Status& status : {applied.status(), quarantined.status(), guards.status()}) {
       CAIRN_RETURN_IF_ERROR(status);
     }
     applied_ = applied.value();
-    Status present = AddPresent();
-    if (present.code() == Code::kOther || present.code() == Code::kUsage) {
-      return present;
+    Status current = AddCurrent();
+    if (current.code() == Code::kOther || current.code() == Code::kUsage) {
+      return current;
     }
-    for (const std::string& path : aside.value()) {
+    for (const std::string& path : quarantined.value()) {
       CAIRN_RETURN_IF_ERROR(Add(path, "its node has moved it aside.", guards.value()));
     }
-    return found_.empty() ? Result<std::vector<Survivor>>(present) : std::move(found_);
+    return survivors_.empty() ? Result<std::vector<Survivor>>(current) : std::move(survivors_);
   }
 
  private:
   /// Adds the current ledger, and returns the error that its node would report at startup.
-  Status AddPresent() {
+  Status AddCurrent() {
     storage::Ledger::Options options;
     options.read_only = true;
     options.node = directory_->identity().node;
     options.incarnation = directory_->identity().incarnation;
-    const auto judged = storage::Ledger::Open(directory_->path(), nullptr, options);
-    const std::string& flaw = judged.status().message();
-    const Status added = Add(directory_->Sub("ledger"), flaw, {directory_->Sub("guard")});
-    if (judged.ok() && !found_.empty()) {
-      found_.back().torn = judged.value()->torn();
+    const auto ledger = storage::Ledger::Open(directory_->path(), nullptr, options);
+    const std::string& startup_error = ledger.status().message();
+    const Status added = Add(directory_->Sub("ledger"), startup_error, {directory_->Sub("guard")});
+    if (ledger.ok() && !survivors_.empty()) {
+      survivors_.back().torn = ledger.value()->torn();
     }
-    return added.ok() ? judged.status() : added;
+    return added.ok() ? ledger.status() : added;
   }
 
-  Status Add(const std::string& path, const std::string& flaw,
+  Status Add(const std::string& path, const std::string& startup_error,
              const std::vector<std::string>& guards) {
     auto readable = storage::ReadableChain::Open(path, {.genesis = directory_->identity().cluster,
-                                                        .beyond_the_head = !flaw.empty(),
+                                                        .scan_past_head = !startup_error.empty(),
                                                         .up_to = up_to_.value_or(~Slot{0})});
     if (!readable.ok()) {
       return readable.status().code() == Code::kNotFound ? Status::Ok() : readable.status();
     }
-    Survivor survivor{directory_, std::move(readable).value(), flaw};
+    Survivor survivor{directory_, std::move(readable).value(), startup_error};
     const auto tip = survivor.ledger->Read(survivor.head().tip);
     const auto applied = survivor.ledger->Read(applied_.applied);
     if (!tip.ok() || !applied.ok()) {
       return tip.ok() ? applied.status() : tip.status();
     }
     survivor.time = tip.value() == nullptr ? 0 : tip.value()->header.time;
-    survivor.by_state = by_state_;
+    survivor.state_members = state_members_;
     const bool fits = applied.value() != nullptr && applied.value()->hash == applied_.hash;
     survivor.decided = std::max(survivor.head().decided, fits ? applied_.applied : 0);
-    survivor.remembered = std::max(
-        {survivor.ledger->named_tip(), applied_.applied, flaw.empty() ? 0 : TipOfGuards(guards)});
+    survivor.max_recorded_slot = std::max({survivor.ledger->recorded_tip(), applied_.applied,
+                                           startup_error.empty() ? 0 : MaxGuardTip(guards)});
     // A quarantined ledger may predate a recovery. If it contradicts the current one, skip it.
-    const auto contradicts = [&survivor](const Survivor& present) {
-      return Covers(present, survivor).status().code() == Code::kIntegrity ||
-             Covers(survivor, present).status().code() == Code::kIntegrity;
+    const auto contradicts = [&survivor](const Survivor& current) {
+      return Covers(current, survivor).status().code() == Code::kIntegrity ||
+             Covers(survivor, current).status().code() == Code::kIntegrity;
     };
-    if (found_.empty() || found_.front().name() != directory_->path() ||
-        !contradicts(found_.front())) {
-      found_.push_back(std::move(survivor));
+    if (survivors_.empty() || survivors_.front().name() != directory_->path() ||
+        !contradicts(survivors_.front())) {
+      survivors_.push_back(std::move(survivor));
     }
     return Status::Ok();
   }
@@ -172,8 +173,8 @@ class Ledgers {
   std::shared_ptr<const storage::DataDirectory> directory_;
   std::optional<Slot> up_to_;
   kv::Position applied_;
-  std::optional<MembersAtBlock> by_state_;
-  std::vector<Survivor> found_;
+  std::optional<MembersAtBlock> state_members_;
+  std::vector<Survivor> survivors_;
 };
 
 Result<std::vector<Survivor>> OpenDirectory(const std::string& path, std::optional<Slot> up_to) {
@@ -185,7 +186,7 @@ Result<std::vector<Survivor>> OpenDirectory(const std::string& path, std::option
         "out, if you can accept losing what only it holds.");
   }
   CAIRN_RETURN_IF_ERROR(directory.status());
-  auto found = Ledgers(std::move(directory).value(), up_to).Open();
+  auto found = SurvivorScanner(std::move(directory).value(), up_to).Open();
   if (found.status().code() == Code::kIntegrity) {
     return Status::Integrity("no block can be read in " + path + ": " + found.status().message() +
                              " Name a better copy of it, or leave this directory out.");
@@ -194,15 +195,16 @@ Result<std::vector<Survivor>> OpenDirectory(const std::string& path, std::option
 }
 
 Status CheckSameCluster(const Survivor& first, const Survivor& other) {
-  const storage::Identity& one = first.directory->identity();
-  const storage::Identity& two = other.directory->identity();
-  if (one.cluster == two.cluster) {
+  const storage::Identity& first_identity = first.directory->identity();
+  const storage::Identity& other_identity = other.directory->identity();
+  if (first_identity.cluster == other_identity.cluster) {
     return Status::Ok();
   }
-  return Status::Usage(other.path() + " belongs to the cluster \"" + two.cluster_name +
-                       "\" (genesis block " + two.cluster.Hex() + "), and " + first.path() +
-                       " to the cluster \"" + one.cluster_name + "\" (genesis block " +
-                       one.cluster.Hex() + "). Name directories of one cluster.");
+  return Status::Usage(other.path() + " belongs to the cluster \"" + other_identity.cluster_name +
+                       "\" (genesis block " + other_identity.cluster.Hex() + "), and " +
+                       first.path() + " to the cluster \"" + first_identity.cluster_name +
+                       "\" (genesis block " + first_identity.cluster.Hex() +
+                       "). Name directories of one cluster.");
 }
 
 Status ReadGenesis(Survivors* survivors) {
@@ -235,7 +237,7 @@ Result<Survivors> OpenSurvivors(const std::vector<std::string>& paths, std::opti
       return Status::Usage(seen.back() + " is named twice. Name each directory once.");
     }
     Result<std::vector<Survivor>> found =
-        OpenDirectory(system::IsMissingSecret(path) ? path : seen.back(), up_to);
+        OpenDirectory(system::IsSecretGivenAsPath(path) ? path : seen.back(), up_to);
     CAIRN_RETURN_IF_ERROR(found.status());
     std::vector<Survivor> ledgers = std::move(found).value();
     std::ranges::move(ledgers, std::back_inserter(survivors.all));
@@ -270,7 +272,7 @@ Result<std::size_t> ChooseSurvivor(const std::vector<Survivor>& survivors) {
   CAIRN_CHECK(best.has_value(), "the one with the greatest decided slot holds all that is decided");
   // A log that has lost its end may lack blocks that its ballot had adopted.
   const Survivor& first = survivors[*best];
-  for (std::size_t i = 0; first.remembered > first.head().tip && i < survivors.size(); ++i) {
+  for (std::size_t i = 0; first.max_recorded_slot > first.head().tip && i < survivors.size(); ++i) {
     if (Continues(survivors[i], first) && (&survivors[*best] == &first || rank(i) > rank(*best))) {
       best = i;
     }

@@ -40,13 +40,13 @@ struct Survivor {
   std::shared_ptr<const storage::DataDirectory> directory;
   std::unique_ptr<storage::ReadableChain> ledger;
   /// Why the node would refuse to start on this ledger; empty if it would start.
-  std::string flaw = {};
+  std::string startup_error = {};
   std::vector<std::string> torn = {};  ///< See Ledger::torn.
   Slot decided = 0;  ///< The ledger's decided slot, or the state's applied slot if higher.
   /// The highest slot that the head, a guard or the state records. Slots beyond the tip are lost.
-  Slot remembered = 0;
-  Micros time = 0;                              ///< Time of the tip, since the Unix epoch.
-  std::optional<MembersAtBlock> by_state = {};  ///< Empty without a valid state.
+  Slot max_recorded_slot = 0;
+  Micros time = 0;                                   ///< Time of the tip, since the Unix epoch.
+  std::optional<MembersAtBlock> state_members = {};  ///< Empty without a valid state.
 
   [[nodiscard]] const replica::LedgerHead& head() const { return ledger->record().head; }
   [[nodiscard]] Slot base() const { return ledger->record().lifecycle.base; }

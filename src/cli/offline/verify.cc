@@ -24,13 +24,14 @@
 #include "storage/ledger/ledger.h"
 #include "storage/ledger/ledger_fragments.h"
 #include "storage/ledger/salvage_mark.h"
-#include "storage/migration/placed_values.h"
+#include "storage/migration/external_values.h"
 #include "storage/state/state.h"
 
 namespace cairn::offline {
 namespace {
 
-VerifyReport Failed(VerifyReport report, Status problem, std::optional<Slot> slot = std::nullopt) {
+VerifyReport WithFailure(VerifyReport report, Status problem,
+                         std::optional<Slot> slot = std::nullopt) {
   report.ok = false;
   report.first_bad = slot;
   report.problem = std::move(problem);
@@ -38,10 +39,10 @@ VerifyReport Failed(VerifyReport report, Status problem, std::optional<Slot> slo
 }
 
 /// Verifies the chain in ascending order, and stops at the first bad block.
-class ChainWalk {
+class ChainVerifier {
  public:
-  ChainWalk(const storage::Ledger* ledger, const storage::DataDirectory* directory,
-            StateReplay* replay, HistoryCheck* history)
+  ChainVerifier(const storage::Ledger* ledger, const storage::DataDirectory* directory,
+                StateReplay* replay, HistoryChecker* history)
       : ledger_(ledger), directory_(directory), replay_(replay), history_(history) {}
 
   VerifyReport Run() {
@@ -49,59 +50,61 @@ class ChainWalk {
     report_.decided = ledger_->head().decided;
     report_.base = ledger_->base();
     Slot next = report_.base;
-    bool ok = next == 0 || Segment(0, 0);
+    bool ok = next == 0 || VerifyRange(0, 0);
     last_ = nullptr;
     for (const replica::Hole& hole : report_.holes) {
-      ok = ok && (next == hole.first || Segment(next, hole.first - 1));
+      ok = ok && (next == hole.first || VerifyRange(next, hole.first - 1));
       next = hole.last + 1;
-      above_hole_ = &hole;
+      previous_hole_ = &hole;
       last_ = nullptr;
     }
     const Slot tip = ledger_->head().tip;
-    ok = ok && (next > tip || Segment(next, tip));
+    ok = ok && (next > tip || VerifyRange(next, tip));
     report_.ok = ok;
-    return ok && report_.base_agreed_at == 0 && other_digest_ ? Failed(report_, OtherDigest())
-                                                              : report_;
+    return ok && report_.base_agreed_at == 0 && mismatched_digest_
+               ? WithFailure(report_, DigestMismatchError())
+               : report_;
   }
 
  private:
   /// Verifies slots first..last, none of which is in a hole.
-  bool Segment(Slot first, Slot last) {
+  bool VerifyRange(Slot first, Slot last) {
     storage::BlockStream stream(ledger_, first, last);
     for (Slot next = first; next <= last;) {
       auto blocks = stream.Next();
       if (!blocks.ok()) {
-        return Bad(next, blocks.status());
+        return RecordFailure(next, blocks.status());
       }
       for (const BlockPtr& block : blocks.value()) {
-        if (const Status status = Judge(*block); !status.ok()) {
-          return Bad(block->slot(), status);
+        if (const Status status = CheckBlock(*block); !status.ok()) {
+          return RecordFailure(block->slot(), status);
         }
-        Count(block);
+        RecordBlock(block);
       }
       next = blocks->back()->slot() + 1;
     }
     return true;
   }
-  [[nodiscard]] Status Judge(const Block& block) const {
+  [[nodiscard]] Status CheckBlock(const Block& block) const {
     const Slot slot = block.slot();
     if (slot == 0 && block.hash != directory_->identity().cluster) {
-      return Wrong(slot, "it is not the genesis block that the identity names");
+      return DamagedBlockError(slot, "it is not the genesis block that the identity names");
     }
     if (last_ != nullptr) {
       if (const Status link = chain::VerifyLink(*last_, block); !link.ok()) {
-        return Wrong(slot, link.message());
+        return DamagedBlockError(slot, link.message());
       }
-    } else if (above_hole_ != nullptr && block.header.parent != above_hole_->hash) {
-      return Wrong(slot, "it does not link to the recorded hash of the lost block before it");
+    } else if (previous_hole_ != nullptr && block.header.parent != previous_hole_->hash) {
+      return DamagedBlockError(slot,
+                               "it does not link to the recorded hash of the lost block before it");
     }
     if (slot == ledger_->head().tip && block.hash != ledger_->tip_hash()) {
-      return Wrong(slot, "its hash is " + block.hash.Hex() + ", and the head names " +
-                             ledger_->tip_hash().Hex());
+      return DamagedBlockError(slot, "its hash is " + block.hash.Hex() + ", and the head names " +
+                                         ledger_->tip_hash().Hex());
     }
     return Status::Ok();
   }
-  void Count(const BlockPtr& block) {
+  void RecordBlock(const BlockPtr& block) {
     report_.blocks += 1;
     report_.requests += block->requests.size();
     report_.tip = block->slot();
@@ -112,29 +115,29 @@ class ChainWalk {
     history_->Add(*block);
     last_ = block;
     if (report_.base > 0 && report_.base_agreed_at == 0) {
-      NotePrune(*block);
+      RecordPrune(*block);
     }
   }
-  void NotePrune(const Block& block) {
+  void RecordPrune(const Block& block) {
     for (const Request& request : block.requests) {
-      const std::optional<PruneRecord> record = PruneOf(request);
+      const std::optional<PruneRecord> record = ParsePruneRequest(request);
       if (record && record->slot == report_.base && record->digest == ledger_->base_digest()) {
         report_.base_agreed_at = block.slot();
       } else if (record && record->slot == report_.base) {
-        other_digest_ = record->digest;
+        mismatched_digest_ = record->digest;
       }
     }
   }
-  [[nodiscard]] Status OtherDigest() const {
+  [[nodiscard]] Status DigestMismatchError() const {
     return Status::Integrity(fmt::format(
         "the checkpoint of slot {} in {} has the digest {}, and the chain names {}. Move the "
         "directory away and start the node empty while the others are running, or restore a "
         "backup.",
-        report_.base, directory_->path(), ledger_->base_digest().Hex(), other_digest_->Hex()));
+        report_.base, directory_->path(), ledger_->base_digest().Hex(), mismatched_digest_->Hex()));
   }
   /// Records a failure and returns false. Either end of a broken link may be wrong, so this checks
   /// the chain from the head down, where each block names the correct hash of its parent.
-  bool Bad(Slot slot, Status status) {
+  bool RecordFailure(Slot slot, Status status) {
     const storage::Ledger::Checked checked =
         ledger_->Check(0, ledger_->head().tip, ledger_->tip_hash());
     if (checked.lowest_bad) {
@@ -148,52 +151,53 @@ class ChainWalk {
                : alone.highest_bad                       ? alone.problem
                                                          : status;
     }
-    report_ = Failed(std::move(report_), std::move(status), slot);
+    report_ = WithFailure(std::move(report_), std::move(status), slot);
     return false;
   }
-  [[nodiscard]] Status Wrong(Slot slot, const std::string& why) const {
+  [[nodiscard]] Status DamagedBlockError(Slot slot, const std::string& reason) const {
     return Status::Integrity(fmt::format("the block of slot {} in {} is damaged: {}", slot,
-                                         directory_->Sub("ledger"), why));
+                                         directory_->Sub("ledger"), reason));
   }
 
   const storage::Ledger* ledger_;
   const storage::DataDirectory* directory_;
   StateReplay* replay_;
-  HistoryCheck* history_;
+  HistoryChecker* history_;
   VerifyReport report_;
   BlockPtr last_;
-  const replica::Hole* above_hole_ = nullptr;
-  std::optional<Hash> other_digest_;  // From a kPrune for the base's slot.
+  const replica::Hole* previous_hole_ = nullptr;
+  std::optional<Hash> mismatched_digest_;  // From a kPrune for the base's slot.
 };
 
 /// Checks that the head, guard and identity agree.
-Status CheckMemory(const storage::DataDirectory& directory) {
+Status CheckDurableState(const storage::DataDirectory& directory) {
   storage::Ledger::Options options;
   options.read_only = true;
   options.node = directory.identity().node;
   options.incarnation = directory.identity().incarnation;
-  const auto judged = storage::Ledger::Open(directory.path(), nullptr, options);
-  return judged.ok() ? Status::Ok() : Status::Integrity(judged.status().message());
+  const auto ledger = storage::Ledger::Open(directory.path(), nullptr, options);
+  return ledger.ok() ? Status::Ok() : Status::Integrity(ledger.status().message());
 }
 
-Status HolesText(const storage::DataDirectory& directory, const std::vector<replica::Hole>& holes) {
+Status HolesError(const storage::DataDirectory& directory,
+                  const std::vector<replica::Hole>& holes) {
   std::string slots;
   for (const replica::Hole& hole : holes) {
     slots += slots.empty() ? "" : ", ";
     slots += hole.first == hole.last ? fmt::format("{}", hole.first)
                                      : fmt::format("{}..{}", hole.first, hole.last);
   }
-  const bool one = holes.size() == 1 && holes.front().first == holes.front().last;
-  return Status::Integrity(
-      fmt::format("blocks are missing in {}: {} {} {} fetched again from the other nodes as soon "
-                  "as this node rejoins them; all other blocks verify",
-                  directory.Sub("ledger"), one ? "slot" : "slots", slots, one ? "is" : "are"));
+  const bool is_single = holes.size() == 1 && holes.front().first == holes.front().last;
+  return Status::Integrity(fmt::format(
+      "blocks are missing in {}: {} {} {} fetched again from the other nodes as soon "
+      "as this node rejoins them; all other blocks verify",
+      directory.Sub("ledger"), is_single ? "slot" : "slots", slots, is_single ? "is" : "are"));
 }
 
 /// Opens state/ or versions/ read-only, and verifies its checksums. Returns kNotFound if it does
 /// not exist, and kIntegrity if it is damaged.
-Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory& directory,
-                                                    const std::string& name) {
+Result<std::unique_ptr<storage::State>> OpenDerivedTable(const storage::DataDirectory& directory,
+                                                         const std::string& name) {
   auto table = storage::State::Open(directory.path(), {.read_only = true, .name = name});
   if (table.status().code() == Code::kNotFound) {
     const auto tables = storage::ListFiles(directory.Sub(name), ".sst");
@@ -212,11 +216,11 @@ Result<std::unique_ptr<storage::State>> OpenDerived(const storage::DataDirectory
 Status VerifyOtherFiles(const storage::DataDirectory& directory) {
   CAIRN_RETURN_IF_ERROR(storage::CheckSigningSeed(directory));
   CAIRN_RETURN_IF_ERROR(storage::VerifyTables(directory.Sub("ledger")));
-  if (Status index = OpenDerived(directory, "versions").status();
+  if (Status index = OpenDerivedTable(directory, "versions").status();
       !index.ok() && index.code() != Code::kNotFound) {
     return index;
   }
-  const std::string path = directory.Sub(storage::kSalvageMark);
+  const std::string path = directory.Sub(storage::kSalvageMarkFile);
   const auto mark = storage::ReadSmallFile(path, storage::kMaxSalvageReasonBytes);
   if (mark.ok()) {
     return Status::Integrity("its node has found damage, which " + path +
@@ -226,10 +230,10 @@ Status VerifyOtherFiles(const storage::DataDirectory& directory) {
 }
 
 /// The stored state, and the replay to compare it with, if a replay is possible.
-struct StateInDoubt {
+struct StateCheck {
   std::unique_ptr<storage::State> state;
   std::unique_ptr<ScratchState> scratch;
-  std::unique_ptr<kv::MemoryTable> memory;  // Used if there is no scratch state.
+  std::unique_ptr<kv::MemoryTable> memory_table;  // Used if there is no scratch state.
   std::optional<StateReplay> replay;
   Status problem;
   std::vector<std::string> notes;
@@ -237,78 +241,79 @@ struct StateInDoubt {
 using BasePtr = std::shared_ptr<storage::BaseFile>;
 
 /// Returns a table for replaying the state in `path`, loaded with the base if there is one.
-kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateInDoubt* doubt) {
+kv::Table* TableForReplay(const std::string& path, const BasePtr& base, StateCheck* check) {
   // Writing an overlay of large values takes three times its size in memory.
-  constexpr std::size_t kMemory = std::size_t{4} << 20;
+  constexpr std::size_t kBufferBytes = std::size_t{4} << 20;
   // RocksDB's compaction can double the space needed.
-  auto scratch =
-      ScratchState::Make(2 * (storage::BytesOfFiles(path) + storage::PlacedBytes(*doubt->state)),
-                         {.overlay_bytes = kMemory, .read_bytes = kMemory});
+  auto scratch = ScratchState::Make(
+      2 * (storage::BytesOfFiles(path) + storage::ExternalValueBytes(*check->state)),
+      {.overlay_bytes = kBufferBytes, .read_bytes = kBufferBytes});
   Status status = scratch.status();
   if (status.ok() && base->slot() > 0) {
     status = scratch.value()->state()->LoadBase(base->get()->reader(), [](std::size_t) {});
   }
   if (status.ok()) {
-    doubt->scratch = std::move(scratch).value();
-    doubt->scratch->state()->SetRebuilding(true);
-    return doubt->scratch->state();
+    check->scratch = std::move(scratch).value();
+    check->scratch->state()->SetRebuilding(true);
+    return check->scratch->state();
   }
   // Print the note immediately, because the replay may run out of memory.
   std::cerr << "note: the chain is replayed in memory, not on a disk: " << status.message()
             << ". Name another directory with TMPDIR.\n";
-  doubt->memory = std::make_unique<kv::MemoryTable>();
+  check->memory_table = std::make_unique<kv::MemoryTable>();
   if (base->slot() > 0) {
-    doubt->problem = checkpoint::LoadTable(base->get()->reader(), doubt->memory.get());
+    check->problem = checkpoint::LoadTable(base->get()->reader(), check->memory_table.get());
   }
-  return doubt->problem.ok() ? doubt->memory.get() : nullptr;
+  return check->problem.ok() ? check->memory_table.get() : nullptr;
 }
 
-StateInDoubt OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger,
-                       const BasePtr& base) {
-  StateInDoubt doubt;
-  auto state = OpenDerived(directory, "state");
-  if (state.ok() && IsOfOlderFormat(*state.value())) {
-    doubt.notes.push_back(directory.Sub("state") +
+StateCheck OpenState(const storage::DataDirectory& directory, const storage::Ledger& ledger,
+                     const BasePtr& base) {
+  StateCheck check;
+  auto state = OpenDerivedTable(directory, "state");
+  if (state.ok() && HasObsoleteFormat(*state.value())) {
+    check.notes.push_back(directory.Sub("state") +
                           " has the format of an older release, and is not compared; the next "
                           "start rebuilds it from the chain");
-    return doubt;
+    return check;
   }
-  doubt.problem = state.ok() ? kv::CheckFormat(*state.value()) : state.status();
+  check.problem = state.ok() ? kv::CheckFormat(*state.value()) : state.status();
   const auto genesis = ledger.Read(0);
   // A chain with holes can't be replayed.
-  if (!doubt.problem.ok() || !genesis.ok() || !ledger.holes().empty()) {
-    return doubt;
+  if (!check.problem.ok() || !genesis.ok() || !ledger.holes().empty()) {
+    return check;
   }
   if (kv::PositionOf(*state.value())->applied < base->slot()) {
-    doubt.notes.push_back(directory.Sub("state") +
+    check.notes.push_back(directory.Sub("state") +
                           " has not reached the base, and is not compared; the next start loads it "
                           "from " +
                           base->get()->path());
-    return doubt;
+    return check;
   }
-  doubt.state = std::move(state).value();
-  const storage::Identity& own = directory.identity();
-  const Members members = kv::MembersIn(*doubt.state).value_or(Members());
-  if (const FormerMember* const removal = members.RemovalOf(own.node, own.incarnation)) {
-    doubt.notes.push_back(fmt::format(
+  check.state = std::move(state).value();
+  const storage::Identity& identity = directory.identity();
+  const Members members = kv::MembersIn(*check.state).value_or(Members());
+  if (const FormerMember* const removal =
+          members.FindRemoval(identity.node, identity.incarnation)) {
+    check.notes.push_back(fmt::format(
         "node {} was removed from the cluster at slot {}, so this directory has no later writes",
-        own.node, removal->until));
+        identity.node, removal->end_slot));
   }
   if (const auto parameters = chain::ReadGenesis(*genesis.value()); parameters.ok()) {
-    if (kv::Table* const table = TableForReplay(directory.Sub("state"), base, &doubt)) {
-      doubt.replay.emplace(doubt.state.get(), table, parameters->max_sessions);
+    if (kv::Table* const table = TableForReplay(directory.Sub("state"), base, &check)) {
+      check.replay.emplace(check.state.get(), table, parameters->max_sessions);
     }
   }
-  return doubt;
+  return check;
 }
 
 /// Verifies the base's file, and initializes `history` from it.
 Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledger,
-                 const BasePtr& base, HistoryCheck* history) {
-  Status status = storage::OpenBase(directory.path(), ledger, base, /*verifies=*/true);
+                 const BasePtr& base, HistoryChecker* history) {
+  Status status = storage::OpenBase(directory.path(), ledger, base, /*verify=*/true);
   if (status.code() == Code::kIntegrity) {
-    const std::string& why = status.message();
-    return Status::Integrity(why.substr(0, why.find_last_not_of('.') + 1) +
+    const std::string& reason = status.message();
+    return Status::Integrity(reason.substr(0, reason.find_last_not_of('.') + 1) +
                              ". Start the node; the other nodes send it what is missing.");
   }
   if (status.ok() && base->slot() > 0 &&
@@ -320,26 +325,26 @@ Status CheckBase(const storage::DataDirectory& directory, storage::Ledger* ledge
 }
 
 /// Runs after the blocks are verified, because everything else is compared against them.
-VerifyReport JudgeRest(VerifyReport report, const storage::DataDirectory& directory,
-                       const StateInDoubt& doubt) {
-  if (Status memory = CheckMemory(directory); !memory.ok()) {
+VerifyReport CheckLedgerAndState(VerifyReport report, const storage::DataDirectory& directory,
+                                 const StateCheck& check) {
+  if (Status durable = CheckDurableState(directory); !durable.ok()) {
     if (report.ok) {
-      return Failed(std::move(report), std::move(memory));
+      return WithFailure(std::move(report), std::move(durable));
     }
-    report.besides.push_back(memory.message());
+    report.other_problems.push_back(durable.message());
   }
   if (report.ok && !report.holes.empty()) {
     const Slot first = report.holes.front().first;
-    Status holes = HolesText(directory, report.holes);
-    return Failed(std::move(report), std::move(holes), first);
+    Status holes = HolesError(directory, report.holes);
+    return WithFailure(std::move(report), std::move(holes), first);
   }
-  if (report.ok && !doubt.problem.ok() && doubt.problem.code() != Code::kNotFound) {
-    return Failed(std::move(report), doubt.problem);
+  if (report.ok && !check.problem.ok() && check.problem.code() != Code::kNotFound) {
+    return WithFailure(std::move(report), check.problem);
   }
-  if (report.ok && doubt.replay) {
-    report.state = doubt.replay->stands().applied;
-    if (auto difference = doubt.replay->Compare(directory.Sub("state"))) {
-      return Failed(std::move(report), std::move(difference->problem), difference->slot);
+  if (report.ok && check.replay) {
+    report.state = check.replay->position().applied;
+    if (auto difference = check.replay->Compare(directory.Sub("state"))) {
+      return WithFailure(std::move(report), std::move(difference->problem), difference->slot);
     }
   }
   return report;
@@ -397,58 +402,59 @@ nlohmann::ordered_json ReportJson(const VerifyReport& report) {
 VerifyReport Verify(const std::string& path) {
   const auto directory = storage::DataDirectory::OpenExisting(path);
   if (!directory.ok()) {
-    return Failed({}, directory.status());
+    return WithFailure({}, directory.status());
   }
   storage::Ledger::Options options;
   options.read_only = true;
   options.unjudged = true;
   const auto ledger = storage::Ledger::Open(directory->path(), nullptr, options);
   if (!ledger.ok()) {
-    return Failed({}, ledger.status());
+    return WithFailure({}, ledger.status());
   }
   const BasePtr base = std::make_shared<storage::BaseFile>();
-  HistoryCheck history(directory->Sub("history"));
-  if (Status based = CheckBase(directory.value(), ledger->get(), base, &history); !based.ok()) {
+  HistoryChecker history(directory->Sub("history"));
+  if (Status base_status = CheckBase(directory.value(), ledger->get(), base, &history);
+      !base_status.ok()) {
     VerifyReport report;
     report.base = ledger.value()->base();
-    return Failed(std::move(report), std::move(based), ledger.value()->base());
+    return WithFailure(std::move(report), std::move(base_status), ledger.value()->base());
   }
-  StateInDoubt doubt = OpenState(directory.value(), *ledger.value(), base);
-  VerifyReport report = ChainWalk(ledger->get(), directory.operator->(),
-                                  doubt.replay ? &*doubt.replay : nullptr, &history)
+  StateCheck check = OpenState(directory.value(), *ledger.value(), base);
+  VerifyReport report = ChainVerifier(ledger->get(), directory.operator->(),
+                                      check.replay ? &*check.replay : nullptr, &history)
                             .Run();
   report.torn = ledger.value()->torn();
-  report = JudgeRest(std::move(report), directory.value(), doubt);
-  report.notes = doubt.notes;
-  if (const auto unvouched = history.UnvouchedKeys()) {
+  report = CheckLedgerAndState(std::move(report), directory.value(), check);
+  report.notes = check.notes;
+  if (const auto unvouched = history.DescribeUnvouchedKeys()) {
     report.notes.push_back(*unvouched);
   }
   Status rest = report.ok ? history.Finish() : Status::Ok();
   rest = report.ok && rest.ok() ? VerifyOtherFiles(directory.value()) : rest;
-  return rest.ok() ? report : Failed(std::move(report), std::move(rest));
+  return rest.ok() ? report : WithFailure(std::move(report), std::move(rest));
 }
 
-int RunVerify(const VerifyCommand& command) {
-  const VerifyReport report = Verify(command.directory);
-  if (command.json) {
+int RunVerify(const VerifyOptions& options) {
+  const VerifyReport report = Verify(options.directory);
+  if (options.json) {
     std::cout << ReportJson(report).dump(-1, ' ', false,
                                          nlohmann::ordered_json::error_handler_t::replace)
               << "\n";
   }
-  for (const auto& sentences : {report.torn, report.notes}) {
-    for (const std::string& sentence : sentences) {
-      std::cerr << "note: " << sentence << "\n";
+  for (const auto& messages : {report.torn, report.notes}) {
+    for (const std::string& message : messages) {
+      std::cerr << "note: " << message << "\n";
     }
   }
   if (!report.ok) {
     std::cerr << "cairn: " << report.problem.message() << "\n";
-    for (const std::string& sentence : report.besides) {
-      std::cerr << "besides: " << sentence << "\n";
+    for (const std::string& message : report.other_problems) {
+      std::cerr << "besides: " << message << "\n";
     }
-  } else if (!command.json) {
+  } else if (!options.json) {
     std::cout << fmt::format(
         "{}: {} and {} verified: hashes, links, nonces and request roots; {}; tip {} {}\n",
-        command.directory, text::Plural(report.blocks, "block"),
+        options.directory, text::Plural(report.blocks, "block"),
         text::Plural(report.requests, "request"), StateVerdict(report), report.tip,
         report.tip_hash.Hex());
     if (report.base > 0) {

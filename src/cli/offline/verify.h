@@ -14,7 +14,7 @@
 
 namespace cairn::offline {
 
-struct VerifyCommand {
+struct VerifyOptions {
   std::string directory;
   bool json = false;
 };
@@ -33,7 +33,7 @@ struct VerifyReport {
   std::optional<Slot> first_bad;
   Status problem;  ///< The first problem, unless `ok`.
   /// Further problems. For example, an altered head also causes a mismatch in the blocks.
-  std::vector<std::string> besides;
+  std::vector<std::string> other_problems;
   /// Describes the unfinished writes that a power loss left behind. These are not errors.
   std::vector<std::string> torn;
   /// Other messages for the user. These are not errors either.
@@ -51,6 +51,6 @@ struct VerifyReport {
 [[nodiscard]] VerifyReport Verify(const std::string& directory);
 
 /// Runs Verify, prints the report, and returns the exit code (6 if the directory is damaged).
-[[nodiscard]] int RunVerify(const VerifyCommand& command);
+[[nodiscard]] int RunVerify(const VerifyOptions& options);
 
 }  // namespace cairn::offline

@@ -20,11 +20,11 @@
 namespace cairn::offline {
 namespace {
 
-constexpr std::uint64_t kSmallBackupBytes = std::uint64_t{4} << 20;
+constexpr std::uint64_t kMaxInMemoryBackupBytes = std::uint64_t{4} << 20;
 
 /// Returns null if the replay is to run in memory. `bytes` is the total file size, or 0 if unknown.
 std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
-  if (bytes != 0 && bytes <= kSmallBackupBytes) {
+  if (bytes != 0 && bytes <= kMaxInMemoryBackupBytes) {
     return nullptr;
   }
   auto scratch = ScratchState::Make(bytes);
@@ -40,18 +40,18 @@ std::unique_ptr<ScratchState> ScratchForBackup(std::uint64_t bytes) {
 /// Stores the base of a series, and replays its blocks into a table.
 class BackupReplay {
  public:
-  BackupReplay(std::uint64_t bytes, system::Progress* progress)
+  BackupReplay(std::uint64_t bytes, system::ProgressLine* progress)
       : scratch_(ScratchForBackup(bytes)), progress_(progress) {}
 
   [[nodiscard]] Revision revision() const { return machine_->revision(); }
 
   Result<checkpoint::FileReader> Store(const checkpoint::IndexPtr& index,
-                                       const backup::NextPart& part) {
+                                       const backup::PartReader& part) {
     if (scratch_ == nullptr) {
       return backup::StoreInMemory(index, part);
     }
     const auto file = StoreCheckpoint(scratch_->path(), index, [&](std::size_t number) {
-      progress_->Show(number, index->parts(), [] { return "verifying the checkpoint"; });
+      progress_->Show(number, index->part_count(), [] { return "verifying the checkpoint"; });
       return part(number);
     });
     const Status status = file.ok() ? base_.Set(file.value()) : file.status();
@@ -60,13 +60,13 @@ class BackupReplay {
 
   Status Load(const backup::Base& base) {
     auto show = [&, done = std::uint64_t{0}](std::size_t bytes) mutable {
-      const std::uint64_t all = base.file.index()->file_bytes();
-      progress_->Show(done = std::min(all, done + bytes), all,
+      const std::uint64_t total = base.file.index()->file_bytes();
+      progress_->Show(done = std::min(total, done + bytes), total,
                       [] { return "loading the checkpoint"; });
     };
     CAIRN_RETURN_IF_ERROR(scratch_ ? scratch_->state()->LoadBase(base.file, show)
-                                   : checkpoint::LoadTable(base.file, &memory_));
-    CAIRN_RETURN_IF_ERROR(CheckStateOfBase(*table(), *base.blocks.back()));
+                                   : checkpoint::LoadTable(base.file, &memory_table_));
+    CAIRN_RETURN_IF_ERROR(CheckBaseState(*table(), *base.blocks.back()));
     Apply(*base.blocks.front());
     return Status::Ok();
   }
@@ -81,22 +81,24 @@ class BackupReplay {
   }
 
  private:
-  kv::Table* table() { return scratch_ ? static_cast<kv::Table*>(scratch_->state()) : &memory_; }
+  kv::Table* table() {
+    return scratch_ ? static_cast<kv::Table*>(scratch_->state()) : &memory_table_;
+  }
 
   storage::BaseFile base_;
   std::unique_ptr<ScratchState> scratch_;
-  system::Progress* progress_;
-  kv::MemoryTable memory_;
+  system::ProgressLine* progress_;
+  kv::MemoryTable memory_table_;
   std::optional<kv::StateMachine> machine_;
 };
 
 }  // namespace
 
 Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
-                                   const chain::Trusted& trusted, bool may_end_unsigned) {
+                                   const chain::TrustAnchors& trusted, bool may_end_unsigned) {
   Result<BackupFiles> files = OpenBackupFiles(paths);
   CAIRN_RETURN_IF_ERROR(files.status());
-  system::Progress progress(system::Progress::Terminal());
+  system::ProgressLine progress(system::ProgressLine::Terminal());
   const std::uint64_t bytes = files->bytes;
   BackupReplay replay(bytes, &progress);
   // A copy of a source would keep its file open.

@@ -16,7 +16,7 @@ struct BackupVerdict {
 /// Verifies the files, and fails like OpenBackupFiles and backup::SeriesReader. Replays a large
 /// backup on disk (scratch_state.h). Writes progress and notes to stderr.
 [[nodiscard]] Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
-                                                 const chain::Trusted& trusted,
+                                                 const chain::TrustAnchors& trusted,
                                                  bool may_end_unsigned = false);
 
 }  // namespace cairn::offline

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "api/situation.h"
+#include "api/node_condition.h"
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "core/chain/closing.h"
@@ -20,12 +20,12 @@ namespace cairn::offline {
 namespace {
 
 constexpr std::uint64_t kTileEntries = std::uint64_t{1} << chain::kLevelBits;
-constexpr std::size_t kDigitsOfAHead = 20;  // A longer name is left by an interrupted write.
-constexpr std::size_t kMostBytesOfAHead = std::size_t{64} << 10;
+constexpr std::size_t kHeadNameDigits = 20;  // A longer name is left by an interrupted write.
+constexpr std::size_t kMaxHeadFileBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-HistoryCheck::HistoryCheck(std::string path) : path_(std::move(path)) {
+HistoryChecker::HistoryChecker(std::string path) : path_(std::move(path)) {
   for (std::size_t i = 0; i < levels_.size(); ++i) {
     const std::string name = path_ + "/" + std::to_string(i);
     const int file = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
@@ -40,13 +40,13 @@ HistoryCheck::HistoryCheck(std::string path) : path_(std::move(path)) {
   const auto names = storage::ListFiles(path_ + "/heads", "");
   problem_ = names.ok() ? problem_ : names.status();
   for (const std::string& name : names.ok() ? names.value() : std::vector<std::string>()) {
-    if (name.size() == kDigitsOfAHead) {
-      kept_[std::strtoull(name.c_str(), nullptr, 10)].path = path_ + "/heads/" + name;
+    if (name.size() == kHeadNameDigits) {
+      saved_heads_[std::strtoull(name.c_str(), nullptr, 10)].path = path_ + "/heads/" + name;
     }
   }
 }
 
-const Hash* HistoryCheck::EntryAt(std::size_t level, std::uint64_t index) {
+const Hash* HistoryChecker::EntryAt(std::size_t level, std::uint64_t index) {
   Level& from = levels_.at(level);
   if (index >= from.count) {
     return nullptr;
@@ -63,7 +63,7 @@ const Hash* HistoryCheck::EntryAt(std::size_t level, std::uint64_t index) {
   return &from.tile.at(index % kTileEntries);
 }
 
-Status HistoryCheck::Begin(const storage::BaseFile& base) {
+Status HistoryChecker::Begin(const storage::BaseFile& base) {
   const std::shared_ptr<storage::CheckpointFile> file = base.get();
   if (file == nullptr) {
     return Status::Ok();
@@ -72,11 +72,12 @@ Status HistoryCheck::Begin(const storage::BaseFile& base) {
   CAIRN_RETURN_IF_ERROR(tree.status());
   tree_ = std::move(tree).value();
   for (const BlockPtr& block : base.blocks()) {
-    NoteSigners(*block);
+    RecordSigners(*block);
   }
-  const chain::SubtreeRoot roots = chain::FromLevels(checkpoint::LevelsOf(file->reader()));
-  for (auto& [size, kept] : kept_) {
-    kept.root = size > 0 && size <= tree_.size() ? roots(0, size) : std::nullopt;
+  const chain::SubtreeRootFn roots =
+      chain::MakeSubtreeRootFn(checkpoint::MakeLevelReader(file->reader()));
+  for (auto& [size, saved] : saved_heads_) {
+    saved.root = size > 0 && size <= tree_.size() ? roots(0, size) : std::nullopt;
   }
   return checkpoint::ScanTiles(file->reader(), [this](const checkpoint::Tile& tile) {
     for (std::size_t i = 0; i < tile.hashes.size() && problem_.ok(); ++i) {
@@ -86,23 +87,23 @@ Status HistoryCheck::Begin(const storage::BaseFile& base) {
   });
 }
 
-void HistoryCheck::Add(const Block& block) {
+void HistoryChecker::Add(const Block& block) {
   if (!problem_.ok() || block.slot() != tree_.size()) {
     return;
   }
-  NoteSigners(block);
+  RecordSigners(block);
   const std::vector<Hash> entries = tree_.Append(block.hash);
-  if (const auto kept = kept_.find(tree_.size()); kept != kept_.end()) {
-    kept->second.root = tree_.Root();
+  if (const auto saved = saved_heads_.find(tree_.size()); saved != saved_heads_.end()) {
+    saved->second.root = tree_.Root();
   }
   for (std::size_t level = 0; level < entries.size() && problem_.ok(); ++level) {
-    CompareEntry(level, chain::EntriesOf(level, tree_.size()) - 1, entries[level]);
+    CompareEntry(level, chain::LevelSize(level, tree_.size()) - 1, entries[level]);
   }
 }
 
-void HistoryCheck::CompareEntry(std::size_t level, std::uint64_t index, const Hash& right) {
+void HistoryChecker::CompareEntry(std::size_t level, std::uint64_t index, const Hash& expected) {
   const Hash* const entry = EntryAt(level, index);
-  if (entry != nullptr && *entry != right) {
+  if (entry != nullptr && *entry != expected) {
     const Slot last = ((index + 1) << (level * chain::kLevelBits)) - 1;
     problem_ =
         Status::Integrity("the history for proofs in " + path_ + "/" + std::to_string(level) +
@@ -112,32 +113,35 @@ void HistoryCheck::CompareEntry(std::size_t level, std::uint64_t index, const Ha
   }
 }
 
-void HistoryCheck::NoteSigners(const Block& block) {
+void HistoryChecker::RecordSigners(const Block& block) {
   for (const Request& request : block.requests) {
-    if (!NamesSigners(request)) {
+    if (!IsIdentifyRequest(request)) {
       continue;
     }
-    const auto list =
-        SignersAfter(lists_.empty() ? SignerList() : lists_.back(), block.slot(), request.value);
+    const auto list = SignersAfter(signer_lists_.empty() ? SignerList() : signer_lists_.back(),
+                                   block.slot(), request.value);
     if (list.ok()) {
-      origin_ = lists_.empty() ? chain::OriginOf(block.hash) : origin_;
-      lists_.push_back(list.value());
+      origin_ = signer_lists_.empty() ? chain::MakeOrigin(block.hash) : origin_;
+      signer_lists_.push_back(list.value());
       keys_.Add(origin_, list.value());
-      closed_ = chain::SkipIn(block) ? block.slot() : closed_;
+      closing_slot_ = chain::FindSkipTarget(block) ? block.slot() : closing_slot_;
     }
   }
 }
 
-std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
-  if (lists_.empty()) {
+std::optional<std::string> HistoryChecker::DescribeUnvouchedKeys() const {
+  if (signer_lists_.empty()) {
     return std::nullopt;
   }
   // The keys in a closing block need no head, because verifiers accept that block explicitly.
-  const Slot kept = std::max(closed_ + 1, kept_.empty() ? 0 : kept_.rbegin()->first);
-  const auto behind = std::ranges::lower_bound(lists_, kept, {}, &SignerList::last);
-  const SignerList& vouched = behind == lists_.begin() ? *behind : *std::prev(behind);
+  const Slot vouched_size =
+      std::max(closing_slot_ + 1, saved_heads_.empty() ? 0 : saved_heads_.rbegin()->first);
+  const auto next_list =
+      std::ranges::lower_bound(signer_lists_, vouched_size, {}, &SignerList::last_slot);
+  const SignerList& vouched =
+      next_list == signer_lists_.begin() ? *next_list : *std::prev(next_list);
   std::vector<NodeId> changed;
-  for (const auto& [node, signer] : lists_.back().signers) {
+  for (const auto& [node, signer] : signer_lists_.back().signers) {
     const auto before = vouched.signers.find(node);
     if (before != vouched.signers.end() && before->second.key != signer.key) {
       changed.push_back(node);
@@ -146,14 +150,14 @@ std::optional<std::string> HistoryCheck::UnvouchedKeys() const {
   if (!chain::IsRecovery(changed.size(), vouched.signers.size())) {
     return std::nullopt;
   }
-  return std::string(api::kNoProofs) + "no head in " + path_ +
+  return std::string(api::kNoProofsPrefix) + "no head in " + path_ +
          "/heads vouches for the present keys of " + text::NodesText(changed) +
          ". Start the cluster; if `cairn status` says so, too, run `cairn key recover`";
 }
 
-Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) const {
+Status HistoryChecker::CheckHead(std::uint64_t size, const std::string& bytes) const {
   const Result<chain::CheckedHead> checked = keys_.Check(bytes);
-  const std::optional<Hash>& root = kept_.at(size).root;
+  const std::optional<Hash>& root = saved_heads_.at(size).root;
   if (!checked.ok() || !root) {
     // A node that has lost its blocks keeps its heads while it fetches the chain again.
     return checked.status();
@@ -164,19 +168,19 @@ Status HistoryCheck::CheckHead(std::uint64_t size, const std::string& bytes) con
   if (checked->note != bytes) {
     return Status::Integrity("one of its signatures matches no key in the chain");
   }
-  return checked->IsSignedByAnyOf(lists_) ? Status::Ok()
-                                          : Status::Integrity("no majority has signed it");
+  return checked->IsSignedByAnyOf(signer_lists_) ? Status::Ok()
+                                                 : Status::Integrity("no majority has signed it");
 }
 
-Status HistoryCheck::Finish() const {
+Status HistoryChecker::Finish() const {
   if (!problem_.ok()) {
     return problem_;
   }
-  for (const auto& [size, kept] : kept_) {
-    const Result<std::string> bytes = storage::ReadSmallFile(kept.path, kMostBytesOfAHead);
+  for (const auto& [size, saved] : saved_heads_) {
+    const Result<std::string> bytes = storage::ReadSmallFile(saved.path, kMaxHeadFileBytes);
     CAIRN_RETURN_IF_ERROR(bytes.status());
     if (const Status checked = CheckHead(size, bytes.value()); !checked.ok()) {
-      return Status::Integrity("the signed head " + kept.path + " is damaged: " +
+      return Status::Integrity("the signed head " + saved.path + " is damaged: " +
                                checked.message() + ". Start the node, which repairs it.");
     }
   }

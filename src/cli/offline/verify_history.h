@@ -19,10 +19,10 @@
 
 namespace cairn::offline {
 
-class HistoryCheck {
+class HistoryChecker {
  public:
   /// Opens the files read-only. Missing files are fine: a node rebuilds them from its chain.
-  explicit HistoryCheck(std::string path);
+  explicit HistoryChecker(std::string path);
 
   /// Checks the history up to the base against the base's file; call it before Add. Returns
   /// kIntegrity if the file's blocks don't match its own history. Passes on read errors.
@@ -34,7 +34,7 @@ class HistoryCheck {
   [[nodiscard]] Status Finish() const;
   /// Returns a warning if a majority of the keys has changed since the last saved head. The
   /// directory is still valid, and another node may have a newer head.
-  [[nodiscard]] std::optional<std::string> UnvouchedKeys() const;
+  [[nodiscard]] std::optional<std::string> DescribeUnvouchedKeys() const;
 
  private:
   struct Level {
@@ -45,19 +45,19 @@ class HistoryCheck {
   /// Returns null if the file has no such entry.
   const Hash* EntryAt(std::size_t level, std::uint64_t index);
   /// Sets problem_ if the stored entry differs. Within a tile, call it for each index in order.
-  void CompareEntry(std::size_t level, std::uint64_t index, const Hash& right);
-  void NoteSigners(const Block& block);
+  void CompareEntry(std::size_t level, std::uint64_t index, const Hash& expected);
+  void RecordSigners(const Block& block);
   [[nodiscard]] Status CheckHead(std::uint64_t size, const std::string& bytes) const;
 
-  struct Kept {
+  struct SavedHead {
     std::string path;
     std::optional<Hash> root;  // The chain's root at this size, if the chain is that long.
   };
-  std::map<std::uint64_t, Kept> kept_;  // Keyed by size.
+  std::map<std::uint64_t, SavedHead> saved_heads_;  // Keyed by size.
   std::string origin_;
-  std::vector<SignerList> lists_;  // All lists of the chain, oldest first.
+  std::vector<SignerList> signer_lists_;  // All lists of the chain, oldest first.
   chain::KeyHistory keys_;
-  Slot closed_ = 0;  // The slot of the last closing block.
+  Slot closing_slot_ = 0;  // The slot of the last closing block.
   std::string path_;
   std::array<Level, 64 / chain::kLevelBits> levels_;
   chain::HistoryTree tree_;

@@ -11,17 +11,17 @@
 #include "base/text/text.h"
 #include "core/kv/record.h"
 #include "core/kv/store.h"
-#include "storage/migration/placed_values.h"
+#include "storage/migration/external_values.h"
 
 namespace cairn::offline {
 namespace {
 
-constexpr char kNext[] =
+constexpr char kRebuildStateAdvice[] =
     "Move the directory away and start the node, which rebuilds it from the chain.";
 
 /// Visits the keys at which the tables differ. Records in `right` may hold a value's location
-/// instead of the value (storage/migration/placed_values.h).
-void VisitDifferences(const kv::Table& one, const kv::Table& two,
+/// instead of the value (storage/migration/external_values.h).
+void VisitDifferences(const kv::Table& left, const kv::Table& right,
                       const std::function<void(const std::string& key)>& visit) {
   // Two scans can't run side by side, so the rows of the first table are copied a batch at a time.
   constexpr std::size_t kBatchBytes = std::size_t{4} << 20;
@@ -30,7 +30,7 @@ void VisitDifferences(const kv::Table& one, const kv::Table& two,
     std::deque<std::pair<std::string, std::string>> rows;
     std::string to;
     std::size_t bytes = 0;
-    one.Scan(from, "", [&](std::string_view key, std::string_view value) {
+    left.Scan(from, "", [&](std::string_view key, std::string_view value) {
       if (bytes >= kBatchBytes) {
         to = key;
         return false;
@@ -39,7 +39,7 @@ void VisitDifferences(const kv::Table& one, const kv::Table& two,
       rows.emplace_back(key, value);
       return true;
     });
-    two.Scan(from, to, [&](std::string_view key, std::string_view other) {
+    right.Scan(from, to, [&](std::string_view key, std::string_view other) {
       for (; !rows.empty() && rows.front().first < key; rows.pop_front()) {
         visit(rows.front().first);
       }
@@ -49,7 +49,7 @@ void VisitDifferences(const kv::Table& one, const kv::Table& two,
       }
       const std::string& value = rows.front().second;
       if (other != value &&
-          !(key.starts_with(kv::kEntryPrefix) && storage::IsPlacedFormOf(other, value))) {
+          !(key.starts_with(kv::kEntryPrefix) && storage::IsExternalFormOf(other, value))) {
         visit(rows.front().first);
       }
       rows.pop_front();
@@ -62,7 +62,7 @@ void VisitDifferences(const kv::Table& one, const kv::Table& two,
   } while (!from.empty());
 }
 
-std::optional<Slot> SlotOf(const std::optional<std::string>& record) {
+std::optional<Slot> DecodeEntrySlot(const std::optional<std::string>& record) {
   std::string_view value;
   return record ? std::optional(kv::DecodeRecord(*record, &value).slot) : std::nullopt;
 }
@@ -77,39 +77,39 @@ std::optional<Slot> NumberAt(const std::optional<std::string>& record, std::size
 
 }  // namespace
 
-bool IsOfOlderFormat(const kv::Table& stored) {
-  constexpr char kOldestThatIsRead = 4;
+bool HasObsoleteFormat(const kv::Table& stored) {
+  constexpr char kMinReadableFormat = 4;
   const std::string position = stored.Get("a").value_or("");
-  return !position.empty() && position.front() >= 1 && position.front() < kOldestThatIsRead;
+  return !position.empty() && position.front() >= 1 && position.front() < kMinReadableFormat;
 }
 
 StateReplay::StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions)
     : stored_(stored),
-      stands_(kv::PositionOf(*stored).value()),
+      position_(kv::PositionOf(*stored).value()),
       table_(table),
       replayed_(table, max_sessions),
       base_(replayed_.applied()) {}
 
 void StateReplay::Apply(const Block& block) {
-  if (block.slot() <= base_ || block.slot() > stands_.applied) {
+  if (block.slot() <= base_ || block.slot() > position_.applied) {
     return;
   }
   replayed_.Apply(block);
-  if (NamesMembers(block)) {
-    roster_slot_ = block.slot();
+  if (ChangesMembers(block)) {
+    members_slot_ = block.slot();
   }
 }
 
 StateReplay::Entry StateReplay::Describe(const std::string& key) const {
-  constexpr std::size_t kSlotOfSession = 1 + sizeof(Author) + 8;
+  constexpr std::size_t kSessionSlotOffset = 1 + sizeof(Author) + 8;
   const std::optional<std::string> record = table_->Get(key);
   switch (key.empty() ? '\0' : key.front()) {
     case 'a':
-      return {"the applied position", stands_.applied};
+      return {"the applied position", position_.applied};
     case 'c':
     case 'd':
     case 'n':
-      return {"the membership table", roster_slot_};
+      return {"the membership table", members_slot_};
     case 'e':
       if (key.size() >= 1 + sizeof(Slot)) {
         const Slot slot = ParseOrderedU64(std::string_view(key).substr(1, sizeof(Slot)));
@@ -121,12 +121,13 @@ StateReplay::Entry StateReplay::Describe(const std::string& key) const {
     case 'i':
       return {"the list of keys that sign heads", NumberAt(record, 1)};
     case 'k':
-      return {"the entry of key " + text::Quote(std::string_view(key).substr(1)), SlotOf(record)};
+      return {"the entry of key " + text::Quote(std::string_view(key).substr(1)),
+              DecodeEntrySlot(record)};
     case 's':
       if (key.size() == 1 + sizeof(ClientId)) {
         return {"the session of client " +
                     text::ClientText(ParseOrderedU64(std::string_view(key).substr(1))),
-                NumberAt(record, kSlotOfSession)};
+                NumberAt(record, kSessionSlotOffset)};
       }
       break;
     default:
@@ -136,20 +137,20 @@ StateReplay::Entry StateReplay::Describe(const std::string& key) const {
 }
 
 std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& path) const {
-  if (replayed_.applied() != stands_.applied) {
+  if (replayed_.applied() != position_.applied) {
     std::string text = fmt::format(
         "the state in {} has applied slot {}, beyond the chain, which ends at slot {}. {}", path,
-        stands_.applied, replayed_.applied(), kNext);
-    return Difference{stands_.applied, Status::Integrity(std::move(text))};
+        position_.applied, replayed_.applied(), kRebuildStateAdvice);
+    return Difference{position_.applied, Status::Integrity(std::move(text))};
   }
-  const bool stands_right =
-      stands_.hash == replayed_.applied_hash() && stands_.revision == replayed_.revision();
+  const bool position_matches =
+      position_.hash == replayed_.applied_hash() && position_.revision == replayed_.revision();
   // Find the entry written at the lowest slot. Entries that the chain never wrote come last.
   std::uint64_t count = 0;
   std::string first;
   Entry entry;
   VisitDifferences(*table_, *stored_, [&](const std::string& key) {
-    if (key == "a" && stands_right) {
+    if (key == "a" && position_matches) {
       return;  // Only its format version may differ.
     }
     Entry found = Describe(key);
@@ -171,10 +172,10 @@ std::optional<StateReplay::Difference> StateReplay::Compare(const std::string& p
                                                 : "is different";
   std::string text = fmt::format(
       "the state in {} differs from the replay of the chain up to slot {} in {}: {}{} {}. {}", path,
-      stands_.applied, count == 1 ? "one entry" : fmt::format("{} entries, the first one", count),
-      entry.what,
+      position_.applied, count == 1 ? "one entry" : fmt::format("{} entries, the first one", count),
+      entry.description,
       entry.slot ? fmt::format(", last written at slot {},", *entry.slot) : std::string(), how,
-      kNext);
+      kRebuildStateAdvice);
   return Difference{entry.slot, Status::Integrity(std::move(text))};
 }
 

@@ -14,7 +14,7 @@
 namespace cairn::offline {
 
 /// Returns true if the state has an old release's format, which a node rebuilds instead of reading.
-[[nodiscard]] bool IsOfOlderFormat(const kv::Table& stored);
+[[nodiscard]] bool HasObsoleteFormat(const kv::Table& stored);
 
 class StateReplay {
  public:
@@ -23,7 +23,7 @@ class StateReplay {
   StateReplay(const kv::Table* stored, kv::Table* table, std::uint64_t max_sessions);
 
   /// Returns the position of the stored state in the chain.
-  [[nodiscard]] const kv::Position& stands() const { return stands_; }
+  [[nodiscard]] const kv::Position& position() const { return position_; }
   /// Replays a block; call it for every block after the base, in order. Ignores blocks up to the
   /// base and blocks after position().
   void Apply(const Block& block);
@@ -37,17 +37,17 @@ class StateReplay {
 
  private:
   struct Entry {
-    std::string what;
+    std::string description;
     std::optional<Slot> slot;
   };
   [[nodiscard]] Entry Describe(const std::string& key) const;
 
   const kv::Table* stored_;
-  kv::Position stands_;
+  kv::Position position_;
   kv::Table* table_;
   kv::StateMachine replayed_;
   Slot base_;
-  Slot roster_slot_ = 0;  // The last block that named the nodes' incarnations.
+  Slot members_slot_ = 0;  // The last block that named the nodes' incarnations.
 };
 
 }  // namespace cairn::offline

@@ -11,7 +11,7 @@
 #include "base/text/text.h"
 #include "cli/offline/backup_files.h"
 #include "core/chain/proof_maker.h"
-#include "formats/backup/contents.h"
+#include "formats/backup/frame_contents.h"
 #include "formats/backup/frame_reader.h"
 
 namespace cairn::cli {
@@ -31,7 +31,7 @@ bool MayWriteValue(const api::Transaction& transaction, const std::string& key,
 
 bool MayWriteValue(const Request& request, const std::string& key, const std::string& value) {
   if (!api::IsTransaction(request.op)) {
-    const api::OperationRow* const row = api::FindOperation(request.op);
+    const api::OperationInfo* const row = api::FindOperation(request.op);
     return row != nullptr && row->has_key && row->has_value && request.key == key &&
            request.value == value;
   }
@@ -43,7 +43,7 @@ Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) 
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file.path});
   CAIRN_RETURN_IF_ERROR(files.status());
   backup::FrameReader frames(files->sources.front());
-  system::Progress progress(system::Progress::Terminal());
+  system::ProgressLine progress(system::ProgressLine::Terminal());
   for (Slot next = file.first;;) {
     const Result<std::optional<backup::Frame>> frame = frames.Next();
     CAIRN_RETURN_IF_ERROR(frame.status());
@@ -55,7 +55,7 @@ Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) 
       if (block.ok() && block.value()->slot() != slot) {
         break;
       }
-      return block.ok() ? block : frames.Located(block.status());
+      return block.ok() ? block : frames.WithLocation(block.status());
     }
     progress.Show(next - file.first, slot + 1 - file.first, [&] { return "reads " + file.path; });
   }
@@ -68,28 +68,28 @@ Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) 
 
 Result<std::uint32_t> FindWrite(const Block& block, const std::string& key,
                                 const std::string& value) {
-  std::vector<std::uint32_t> places;
-  for (std::uint32_t place = 0; place < block.requests.size(); ++place) {
-    if (MayWriteValue(block.requests[place], key, value)) {
-      places.push_back(place);
+  std::vector<std::uint32_t> indices;
+  for (std::uint32_t index = 0; index < block.requests.size(); ++index) {
+    if (MayWriteValue(block.requests[index], key, value)) {
+      indices.push_back(index);
     }
   }
   const std::string slot = std::to_string(block.slot());
-  if (places.empty()) {
+  if (indices.empty()) {
     return Status::NotFound("the archived block at slot " + slot + " has no such request");
   }
-  if (places.size() > 1) {
-    return Status::Usage(std::to_string(places.size()) + " requests of the pruned block at slot " +
+  if (indices.size() > 1) {
+    return Status::Usage(std::to_string(indices.size()) + " requests of the pruned block at slot " +
                          slot + " put this value; name one of them, such as " + slot + ":" +
-                         std::to_string(places.back()) + ", instead of --of");
+                         std::to_string(indices.back()) + ", instead of --of");
   }
-  return places.front();
+  return indices.front();
 }
 
-Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
-                                                   client::ProofClient* proofs,
-                                                   const std::string& directory,
-                                                   api::ReceiptCall call) {
+Result<client::HeadStore::CheckedProof> ReceiptFromArchive(client::Client* client,
+                                                           client::ProofClient* proofs,
+                                                           const std::string& directory,
+                                                           api::ReceiptCall call) {
   std::string value;
   if (!call.key.empty()) {
     const client::OperationResult entry = client->GetEntry(call.key, 0);
@@ -101,29 +101,29 @@ Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
   }
   const Result<std::vector<offline::ArchiveFile>> archive = offline::ListArchive(directory);
   CAIRN_RETURN_IF_ERROR(archive.status());
-  Result<client::HeadMemory::Met> met = Status(
+  Result<client::HeadStore::CheckedProof> checked = Status(
       Code::kCompacted, "no file in " + directory + " has the block at slot " +
                             std::to_string(call.slot) + "; name the archive of another node");
   // Several files may have the slot, such as those of other nodes or from before a restore.
   for (const offline::ArchiveFile& file : archive.value()) {
-    if (met.ok() || call.slot < file.first || call.slot > file.last) {
+    if (checked.ok() || call.slot < file.first || call.slot > file.last) {
       continue;
     }
     const Result<BlockPtr> block = ReadArchivedBlock(file, call.slot);
-    const Result<std::uint32_t> place = !block.ok() ? block.status()
+    const Result<std::uint32_t> index = !block.ok() ? block.status()
                                         : call.key.empty()
                                             ? Result<std::uint32_t>(call.index)
                                             : FindWrite(*block.value(), call.key, value);
-    const Result<chain::Proof> begun =
-        place.ok() ? chain::BeginReceipt(*block.value(), place.value(), !call.hash_only)
-                   : place.status();
-    met = begun.ok() ? proofs->Refresh(begun.value()) : begun.status();
-    if (begun.ok() && met.status().code() == Code::kIntegrity) {
-      met = Status::Integrity(met.status().message() + "; the block is from " + file.path +
-                              ", which may belong to another cluster or from before a restore");
+    const Result<chain::Proof> partial =
+        index.ok() ? chain::BeginReceipt(*block.value(), index.value(), !call.hash_only)
+                   : index.status();
+    checked = partial.ok() ? proofs->RefreshReceipt(partial.value()) : partial.status();
+    if (partial.ok() && checked.status().code() == Code::kIntegrity) {
+      checked = Status::Integrity(checked.status().message() + "; the block is from " + file.path +
+                                  ", which may belong to another cluster or from before a restore");
     }
   }
-  return met;
+  return checked;
 }
 
 }  // namespace cairn::cli

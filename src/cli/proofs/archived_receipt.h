@@ -15,9 +15,8 @@ namespace cairn::cli {
 
 /// Returns a receipt for the slot and index in `call`, or for the last write of its key. Returns
 /// kCompacted if no file in `directory` has the block, and kUsage if it is not an archive.
-[[nodiscard]] Result<client::HeadMemory::Met> ReceiptFromArchive(client::Client* client,
-                                                                 client::ProofClient* proofs,
-                                                                 const std::string& directory,
-                                                                 api::ReceiptCall call);
+[[nodiscard]] Result<client::HeadStore::CheckedProof> ReceiptFromArchive(
+    client::Client* client, client::ProofClient* proofs, const std::string& directory,
+    api::ReceiptCall call);
 
 }  // namespace cairn::cli

@@ -4,16 +4,16 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/verb.h"
+#include "cli/command.h"
 
 namespace cairn::cli {
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 /// Checks the path `args.receipt`, calls `put`, and saves the receipt there. Returns the exit code.
-int PutWithReceipt(const Invocation& verb, const Words& words,
-                   int (*put)(const Invocation&, const Words&));
+int PutWithReceipt(const Invocation& command, const CommandArgs& args,
+                   int (*put)(const Invocation&, const CommandArgs&));
 /// Saves a proof of the key or range as `args.file`, and prints its entries, or its changes if
 /// `is_history`. Further parts get the suffixes .part2, .part3 and so on. Returns the exit code.
-int GetWithProof(const Invocation& verb, const Words& words, bool of_changes);
+int GetWithProof(const Invocation& command, const CommandArgs& args, bool is_history);
 
 }  // namespace cairn::cli

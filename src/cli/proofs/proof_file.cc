@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "base/system/shown_path.h"
+#include "base/system/redact_path.h"
+#include "base/text/input_error.h"
 #include "base/text/lines.h"
-#include "base/text/mistake.h"
 #include "base/text/text.h"
 #include "cli/offline/file_source.h"
-#include "client/head_memory.h"
-#include "client/link/acquaintance.h"
+#include "client/head_store.h"
+#include "client/link/cluster_pin.h"
 #include "config/cluster.h"
 #include "config/file_edit.h"
 #include "core/chain/recovery.h"
@@ -33,31 +33,33 @@ Result<config::Cluster> FindCluster(const std::string& config) {
 
 /// Verifies the file of --after. Anybody with a backup can restore it and sign such a file, so the
 /// file's recoveries must be accepted too.
-Result<chain::Proven> OpenKept(const std::string& path, chain::Trusted trusted, bool is_offline) {
-  const Result<chain::Proof> last = ReadLastPart(path);
+Result<chain::VerifiedProof> OpenAuditStart(const std::string& path, chain::TrustAnchors trusted,
+                                            bool is_offline) {
+  const Result<chain::Proof> last = ReadLastProofPart(path);
   Status status = last.status();
   if (status.ok()) {
-    trusted.cluster_key = chain::ClaimedBy(last.value()).cluster_key;  // Audit compares the keys.
+    trusted.cluster_key =
+        chain::ClaimedAnchors(last.value()).cluster_key;  // Audit compares the keys.
     status = is_offline
                  ? status
-                 : client::HeadMemory(client::StateDirectory("heads")).AddRecoveries(&trusted);
+                 : client::HeadStore(client::StateDirectory("heads")).AddRecoveries(&trusted);
   }
   return status.ok() ? chain::CheckProof(last.value(), trusted) : status;
 }
 
-Status LargerThanAnyProof() { return Status::Integrity("the file is larger than any proof"); }
+Status ProofTooLargeError() { return Status::Integrity("the file is larger than any proof"); }
 
-Status UnreadableProof(const std::string& path, const std::string& why) {
+Status UnreadableProofError(const std::string& path, const std::string& reason) {
   return Status::Usage("can't read it: " +
-                       (system::IsMissingSecret(path) ? "there is no such path" : why));
+                       (system::IsSecretGivenAsPath(path) ? "there is no such path" : reason));
 }
 
-/// Appends the lines of the file's next chunk to `text`, as text::BareText would.
+/// Appends the lines of the file's next chunk to `text`, as text::TrimLines would.
 Status ReadProofChunk(const std::string& path, const backup::Source& file, text::LineReader* lines,
                       std::size_t* total, std::string* text) {
   const Result<std::string> chunk = offline::ReadSource(file, kProofChunkBytes);
   if (!chunk.ok()) {
-    return UnreadableProof(path, chunk.status().message());
+    return UnreadableProofError(path, chunk.status().message());
   }
   *total += chunk->size();
   lines->Add(chunk.value());
@@ -65,20 +67,21 @@ Status ReadProofChunk(const std::string& path, const backup::Source& file, text:
     text->append(text::Trim(line->text)).push_back('\n');
   }
   if (*total > (lines->error().ok() ? chain::kMaxAuditBytes : chain::kMaxProofBytes)) {
-    return LargerThanAnyProof();
+    return ProofTooLargeError();
   }
   return lines->error().ok() ? Status::Ok() : Status::Integrity(lines->error().message());
 }
 
 }  // namespace
 
-std::string BareWord(const std::string& word) {
-  const Result<std::string> text = text::BareText(word);
-  return text.ok() && !text->empty() ? std::string(text::Trim(text.value())) : word;
+std::string TrimArgument(const std::string& arg) {
+  const Result<std::string> text = text::TrimLines(arg);
+  return text.ok() && !text->empty() ? std::string(text::Trim(text.value())) : arg;
 }
 
-void AddTrust(CLI::App* verb, TrustWords* words) {
-  verb->add_option("--cluster-key", words->cluster_key,
+void AddTrustOptions(CLI::App* command, TrustArgs* args) {
+  command
+      ->add_option("--cluster-key", args->cluster_key,
                    "the cluster's key, as `cairn key` prints it (default: $CAIRN_CLUSTER_KEY, "
                    "else the one in the cluster file)")
       ->check([](const std::string& key) {
@@ -86,51 +89,51 @@ void AddTrust(CLI::App* verb, TrustWords* words) {
       })
       ->envname("CAIRN_CLUSTER_KEY")
       ->type_name("KEY");
-  verb->add_option("--accept-recovery", words->recoveries,
+  command
+      ->add_option("--accept-recovery", args->recoveries,
                    "trust the keys that `cairn restore` or `cairn recover` created in this block")
       ->type_name("SLOT:HASH")
       ->allow_extra_args(false);
 }
 
-Result<chain::Trusted> GivenTrust(const TrustWords& words, bool is_offline) {
-  const std::string key = BareWord(words.cluster_key);
+Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args, bool is_offline) {
+  const std::string key = TrimArgument(args.cluster_key);
   if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
       key.empty() && variable != nullptr && *variable == '\0') {
     return Status::Usage(
         "CAIRN_CLUSTER_KEY is empty; set it to the line that `cairn key` prints, or unset it");
   }
   if (!key.empty() && !chain::IsOrigin(key)) {
-    return Status::Usage(text::QuoteUnlessSecret(words.cluster_key, 80) +
+    return Status::Usage(text::QuoteUnlessSecret(args.cluster_key, 80) +
                          " is not a cluster key: use the line that `cairn key` prints");
   }
-  chain::Trusted trusted{key, {}};
-  for (const std::string& word : words.recoveries) {
-    const auto recovery = chain::ParseRecovery(BareWord(word));
+  chain::TrustAnchors trusted{key, {}};
+  for (const std::string& arg : args.recoveries) {
+    const auto recovery = chain::ParseRecovery(TrimArgument(arg));
     if (!recovery) {
       return Status::Usage(
           "--accept-recovery takes the slot and the hash of a block as SLOT:HASH, not " +
-          text::QuoteUnlessSecret(word, 80));
+          text::QuoteUnlessSecret(arg, 80));
     }
     trusted.recoveries.insert(*recovery);
   }
-  if (!words.after.empty()) {
-    Result<chain::Proven> kept = OpenKept(words.after, trusted, is_offline);
+  if (!args.after.empty()) {
+    Result<chain::VerifiedProof> kept = OpenAuditStart(args.after, trusted, is_offline);
     if (!kept.ok()) {
-      return Status(kept.status().code(),
-                    "--after " + words.after + ": " + kept.status().message());
+      return Status(kept.status().code(), "--after " + args.after + ": " + kept.status().message());
     }
-    trusted.kept = std::make_shared<chain::Proven>(std::move(kept).value());
-    trusted.unlinked.insert(words.unlinked.begin(), words.unlinked.end());
+    trusted.kept_proof = std::make_shared<chain::VerifiedProof>(std::move(kept).value());
+    trusted.unlinked_sizes.insert(args.unlinked.begin(), args.unlinked.end());
   }
   return trusted;
 }
 
-Result<chain::Trusted> TrustedOf(const TrustWords& words) {
-  Result<chain::Trusted> given = GivenTrust(words, /*is_offline=*/true);
+Result<chain::TrustAnchors> ResolveTrust(const TrustArgs& args) {
+  Result<chain::TrustAnchors> given = ParseTrust(args, /*is_offline=*/true);
   if (!given.ok() || !given->cluster_key.empty()) {
     return given;
   }
-  chain::Trusted trusted = std::move(given).value();
+  chain::TrustAnchors trusted = std::move(given).value();
   const Result<config::Cluster> cluster = FindCluster("");
   trusted.cluster_key = cluster.ok() ? cluster->cluster_key : "";
   return trusted.cluster_key.empty()
@@ -138,41 +141,44 @@ Result<chain::Trusted> TrustedOf(const TrustWords& words) {
                    "verifying a proof needs the cluster key: add --cluster-key "
                    "cairn/… with the line that `cairn key` prints, or write it into the "
                    "cluster file")
-             : Result<chain::Trusted>(std::move(trusted));
+             : Result<chain::TrustAnchors>(std::move(trusted));
 }
 
-Result<chain::Trusted> TrustForBackup(const TrustWords& words, const std::string& config) {
-  Result<chain::Trusted> given = GivenTrust(words);
+Result<chain::TrustAnchors> ResolveBackupTrust(const TrustArgs& args, const std::string& config) {
+  Result<chain::TrustAnchors> given = ParseTrust(args);
   const Result<config::Cluster> cluster = FindCluster(config);
   if (!given.ok() || !given->cluster_key.empty() || !cluster.ok()) {
     return given;
   }
-  chain::Trusted trusted = std::move(given).value();
+  chain::TrustAnchors trusted = std::move(given).value();
   trusted.cluster_key = cluster->cluster_key;
   if (!trusted.cluster_key.empty()) {
     return trusted;
   }
-  const client::Acquaintance known(cluster.value(), client::StateDirectory("clusters"));
-  const client::HeadMemory memory(client::StateDirectory("heads"));
-  const auto earlier = known.Recall() ? std::nullopt : known.RecallEarlier();
-  const Result<std::string> key = memory.KeyOf(earlier ? earlier->formed : known.Recall());
+  const client::ClusterPin known(cluster.value(), client::StateDirectory("clusters"));
+  const client::HeadStore saved_heads(client::StateDirectory("heads"));
+  const auto earlier = known.Load() ? std::nullopt : known.LoadEarlier();
+  const Result<std::string> key =
+      saved_heads.LoadClusterKey(earlier ? earlier->formed : known.Load());
   trusted.cluster_key = key.ok() ? key.value() : "";
-  const Status status = trusted.cluster_key.empty() ? key.status() : memory.AddRecoveries(&trusted);
-  return status.ok() ? Result<chain::Trusted>(std::move(trusted)) : status;
+  const Status status =
+      trusted.cluster_key.empty() ? key.status() : saved_heads.AddRecoveries(&trusted);
+  return status.ok() ? Result<chain::TrustAnchors>(std::move(trusted)) : status;
 }
 
-Result<std::string> ReadSignedText(const std::string& path, std::size_t most) {
+Result<std::string> ReadSignedText(const std::string& path, std::size_t max_bytes) {
   // Indentation and CR LF make the file larger than its text.
-  if (std::error_code failed; std::filesystem::file_size(path, failed) > 2 * most && !failed) {
-    return LargerThanAnyProof();
+  if (std::error_code failed; std::filesystem::file_size(path, failed) > 2 * max_bytes && !failed) {
+    return ProofTooLargeError();
   }
-  const Result<std::string> bytes = storage::ReadSmallFile(storage::AbsolutePath(path), 2 * most);
+  const Result<std::string> bytes =
+      storage::ReadSmallFile(storage::AbsolutePath(path), 2 * max_bytes);
   if (!bytes.ok()) {
-    return UnreadableProof(path, bytes.status().message());
+    return UnreadableProofError(path, bytes.status().message());
   }
-  Result<std::string> text = text::BareText(bytes.value());
+  Result<std::string> text = text::TrimLines(bytes.value());
   if (!text.ok() && bytes->size() > 2 * chain::kMaxProofBytes) {
-    return LargerThanAnyProof();
+    return ProofTooLargeError();
   }
   return text.ok() ? std::move(text) : Status::Integrity(text.status().message());
 }
@@ -182,39 +188,40 @@ Result<chain::Proof> ReadProof(const std::string& path) {
   return text.ok() ? chain::ParseProof(text.value()) : text.status();
 }
 
-Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted) {
+Result<ProofFile> OpenProof(const std::string& path, const chain::TrustAnchors& trusted) {
   Result<chain::Proof> proof = ReadProof(path);
   CAIRN_RETURN_IF_ERROR(proof.status());
-  Result<chain::Proven> proven = chain::CheckProof(proof.value(), trusted);
+  Result<chain::VerifiedProof> proven = chain::CheckProof(proof.value(), trusted);
   return proven.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(proven).value()})
                      : proven.status();
 }
 
-void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take) {
+void ReadProofParts(const std::string& path,
+                    const std::function<void(Result<chain::Proof>)>& callback) {
   const std::string absolute = storage::AbsolutePath(path);
   if (path != "-" && ::access(path.c_str(), R_OK) != 0) {
-    return take(UnreadableProof(
+    return callback(UnreadableProofError(
         path, errno == ENOENT ? "there is no " + absolute : storage::ErrnoText(errno)));
   }
-  const backup::Source file = offline::SourceAt(path);
+  const backup::Source file = offline::MakeFileSource(path);
   text::LineReader lines;
   std::string text;
   for (std::size_t total = 0; !lines.ended();) {
     if (const Status read = ReadProofChunk(path, file, &lines, &total, &text); !read.ok()) {
-      return take(read);
+      return callback(read);
     }
     text.erase(0, text.find_first_not_of('\n'));
     const std::vector<std::string_view> parts = chain::SplitProofs(text);
     for (const std::string_view& part : parts) {
       if (part.size() > chain::kMaxProofBytes) {
-        return take(LargerThanAnyProof());
+        return callback(ProofTooLargeError());
       }
       if (&part == &parts.back() && !lines.ended()) {
         break;  // The next chunk may continue this part.
       }
       Result<chain::Proof> proof = chain::ParseProof(std::string(text::Trim(part)) + "\n");
       const bool is_broken = !proof.ok();
-      take(std::move(proof));
+      callback(std::move(proof));
       if (is_broken) {
         return;
       }
@@ -223,13 +230,13 @@ void ReadParts(const std::string& path, const std::function<void(Result<chain::P
   }
 }
 
-Result<chain::Proof> ReadLastPart(const std::string& path) {
+Result<chain::Proof> ReadLastProofPart(const std::string& path) {
   Result<chain::Proof> last = chain::Proof();
-  ReadParts(path, [&last](Result<chain::Proof> part) { last = std::move(part); });
+  ReadProofParts(path, [&last](Result<chain::Proof> part) { last = std::move(part); });
   return last;
 }
 
-Status CheckUnused(const std::string& file) {
+Status CheckProofPathUnused(const std::string& file) {
   std::error_code ignored;
   const auto kind = std::filesystem::status(file, ignored);
   if (!std::filesystem::exists(kind)) {
@@ -244,11 +251,11 @@ Status CheckUnused(const std::string& file) {
 }
 
 Status SaveNewProof(const std::string& file, const std::string& bytes) {
-  const Status unused = CheckUnused(file);
-  return unused.ok() ? config::SaveText(storage::AbsolutePath(file), bytes) : unused;
+  const Status unused = CheckProofPathUnused(file);
+  return unused.ok() ? config::SaveTextFile(storage::AbsolutePath(file), bytes) : unused;
 }
 
-std::string HeadText(const chain::Proven& proven) {
+std::string HeadText(const chain::VerifiedProof& proven) {
   std::vector<NodeId> nodes;
   nodes.reserve(proven.head.signed_at.size());
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -257,7 +264,7 @@ std::string HeadText(const chain::Proven& proven) {
   return text::CountText(proven.head.head.size) + " blocks, signed by " + text::NodesText(nodes) +
          " of " + std::to_string(proven.signers.size()) +
          (proven.signers.size() == 1 ? " member, " : " members, ") +
-         text::TimeText(proven.head.Time() * kSecond);
+         text::TimeText(proven.head.MedianTime() * kSecond);
 }
 
 }  // namespace cairn::cli

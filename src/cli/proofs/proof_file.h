@@ -14,49 +14,52 @@
 namespace cairn::cli {
 
 /// The command-line options that determine what a proof is verified against.
-struct TrustWords {
+struct TrustArgs {
   std::string cluster_key;
   std::vector<std::string> recoveries;  ///< Each as SLOT:HASH.
   std::string after = {};               ///< The proof file from which an audit continues.
   std::vector<std::uint64_t> unlinked = {};
 };
 /// Strips the byte order mark and whitespace that an argument such as "$(cat FILE)" may contain.
-[[nodiscard]] std::string BareWord(const std::string& word);
-void AddTrust(CLI::App* verb, TrustWords* words);
+[[nodiscard]] std::string TrimArgument(const std::string& arg);
+void AddTrustOptions(CLI::App* command, TrustArgs* args);
 /// Parses the options; the cluster key may be empty. Returns kUsage if one is malformed. Unless
 /// `is_offline`, the file of --after may also rely on the recoveries in the user's saved head.
-[[nodiscard]] Result<chain::Trusted> GivenTrust(const TrustWords& words, bool is_offline = false);
+[[nodiscard]] Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args,
+                                                     bool is_offline = false);
 /// Like an offline ParseTrust, but falls back to the cluster file's key, and then to kUsage.
-[[nodiscard]] Result<chain::Trusted> TrustedOf(const TrustWords& words);
+[[nodiscard]] Result<chain::TrustAnchors> ResolveTrust(const TrustArgs& args);
 /// Returns the given key, else the cluster file's, else the key and recoveries that this client has
 /// saved for that cluster. The key may be empty. `config` is the value of --config.
-[[nodiscard]] Result<chain::Trusted> TrustForBackup(const TrustWords& words,
-                                                    const std::string& config);
+[[nodiscard]] Result<chain::TrustAnchors> ResolveBackupTrust(const TrustArgs& args,
+                                                             const std::string& config);
 
 struct ProofFile {
   chain::Proof proof;
-  chain::Proven proven;
-  std::string memory = {};  ///< How it relates to the user's saved head; may be empty.
-  std::string author = {};  ///< The verified name of the request's author; may be empty.
+  chain::VerifiedProof proven;
+  std::string head_comparison = {};  ///< How it relates to the user's saved head; may be empty.
+  std::string author = {};           ///< The verified name of the request's author; may be empty.
 };
-/// Reads a proof, evidence or signatures, and undoes changes by mail or editors (text::BareText).
+/// Reads a proof, evidence or signatures, and undoes changes by mail or editors (text::TrimLines).
 /// Returns kUsage if the file is unreadable, and kIntegrity if it is too large or not text.
-[[nodiscard]] Result<std::string> ReadSignedText(const std::string& path, std::size_t most);
+[[nodiscard]] Result<std::string> ReadSignedText(const std::string& path, std::size_t max_bytes);
 /// Returns kUsage if the file is unreadable, and kIntegrity if it is not a proof.
 [[nodiscard]] Result<chain::Proof> ReadProof(const std::string& path);
 /// Like ReadProof, but also verifies the proof.
-[[nodiscard]] Result<ProofFile> OpenProof(const std::string& path, const chain::Trusted& trusted);
+[[nodiscard]] Result<ProofFile> OpenProof(const std::string& path,
+                                          const chain::TrustAnchors& trusted);
 
 /// Passes the file's proofs to `callback`, holding one at a time. Stops after passing an error.
-void ReadParts(const std::string& path, const std::function<void(Result<chain::Proof>)>& take);
-[[nodiscard]] Result<chain::Proof> ReadLastPart(const std::string& path);
+void ReadProofParts(const std::string& path,
+                    const std::function<void(Result<chain::Proof>)>& callback);
+[[nodiscard]] Result<chain::Proof> ReadLastProofPart(const std::string& path);
 
 /// Returns kUsage if the path exists and is not an empty file. A proof never overwrites a file,
 /// which could be a backup, the start of an audit, or the only proof of pruned changes.
-[[nodiscard]] Status CheckUnused(const std::string& file);
+[[nodiscard]] Status CheckProofPathUnused(const std::string& file);
 [[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
 
 /// Example: "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
-[[nodiscard]] std::string HeadText(const chain::Proven& proven);
+[[nodiscard]] std::string HeadText(const chain::VerifiedProof& proven);
 
 }  // namespace cairn::cli

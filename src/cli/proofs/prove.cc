@@ -19,16 +19,16 @@
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
-#include "base/system/shown_path.h"
-#include "base/text/mistake.h"
+#include "base/system/redact_path.h"
+#include "base/text/input_error.h"
 #include "base/text/text.h"
+#include "cli/command.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
 #include "cli/proofs/verdict_text.h"
 #include "cli/render/render.h"
-#include "cli/verb.h"
-#include "client/head_memory.h"
-#include "client/link/acquaintance.h"
+#include "client/head_store.h"
+#include "client/link/cluster_pin.h"
 #include "config/clients.h"
 #include "config/cluster.h"
 #include "core/chain/audit.h"
@@ -44,77 +44,78 @@ namespace {
 constexpr std::uint64_t kClockSkewSeconds = 300;
 
 /// Returns the digest of the value that the proof shows for the key, or nullopt for a delete.
-Result<std::optional<Hash>> FindWrite(const ProveWords& words, const chain::Proven& proven) {
+Result<std::optional<Hash>> FindValueDigest(const ProveArgs& args,
+                                            const chain::VerifiedProof& proven) {
   if (const std::optional<chain::Statement>& statement = proven.statement) {
     const std::string& own =
         proven.request ? proven.request->request.key : statement->question.from;
     const bool has_one_key =
         proven.request ? !own.empty() : statement->question.to == api::KeyAfter(own);
-    if (!words.key && !has_one_key) {
+    if (!args.key && !has_one_key) {
       return Status::Usage("add --key to name the key that must have this value");
     }
-    return chain::FindKey(*statement, words.key.value_or(own));
+    return chain::FindKey(*statement, args.key.value_or(own));
   }
   if (!proven.request || api::IsTransaction(proven.request->request.op)) {
     return Status::Usage(
         "--key and --value apply only to a receipt for one key, and this is " +
         std::string(proven.request ? "one for a transaction without its outcome" : "a head"));
   }
-  const chain::ProvenRequest& request = *proven.request;
-  if (words.key && *words.key != request.request.key) {
+  const chain::VerifiedRequest& request = *proven.request;
+  if (args.key && *args.key != request.request.key) {
     return Status::Integrity("the receipt is for the key " + text::Quote(request.request.key));
   }
   return api::IsDelete(request.request.op) ? std::nullopt : std::optional(request.digest);
 }
 
-Status CheckRequest(const ProveWords& words, const chain::Proven& proven) {
-  if (!words.key && words.value_file.empty()) {
+Status CheckRequest(const ProveArgs& args, const chain::VerifiedProof& proven) {
+  if (!args.key && args.value_file.empty()) {
     return Status::Ok();
   }
-  const Result<std::optional<Hash>> digest = FindWrite(words, proven);
-  if (!digest.ok() || words.value_file.empty()) {
+  const Result<std::optional<Hash>> digest = FindValueDigest(args, proven);
+  if (!digest.ok() || args.value_file.empty()) {
     return digest.status();
   }
   if (!digest.value()) {
     return Status::Integrity("the receipt is for a delete, which has no value");
   }
-  if (!words.value.ok()) {
-    return Status::Usage("can't read the value: " + words.value.status().message());
+  if (!args.value.ok()) {
+    return Status::Usage("can't read the value: " + args.value.status().message());
   }
-  return chain::Sha256(words.value.value()) == digest.value()
+  return chain::Sha256(args.value.value()) == digest.value()
              ? Status::Ok()
              : Status::Integrity(std::string("the value in the ") +
                                  (proven.request ? "receipt" : "proof") +
-                                 " differs from the content of " + words.value_file);
+                                 " differs from the content of " + args.value_file);
 }
 
 /// `expected` is a client's public key, or the name of a client that has no key.
-Status CheckAuthor(const std::string& who, const chain::Proven& proven) {
+Status CheckAuthor(const std::string& expected, const chain::VerifiedProof& proven) {
   if (!proven.request) {
     return Status::Usage("--author applies only to a receipt");
   }
-  const std::optional<keys::PublicKey> key = keys::ParsePublicKey(who);
+  const std::optional<keys::PublicKey> key = keys::ParsePublicKey(expected);
   const Author& author = proven.request->request.author;
-  if (author == keys::AuthorOf(key.value_or(config::KeyOfName(who)))) {
+  if (author == keys::AuthorOf(key.value_or(config::PlaceholderKey(expected)))) {
     return Status::Ok();
   }
   if (author.IsNone()) {
     return Status::Integrity("the receipt does not record which client sent the request");
   }
   const std::string found = "the request is by the client " + config::AuthorText({}, author);
-  return Status::Integrity(key ? found + ", not by " + text::Quote(who)
+  return Status::Integrity(key ? found + ", not by " + text::Quote(expected)
                                : found + ", and a name matches only a client without a key. If " +
-                                     text::Quote(who) +
+                                     text::Quote(expected) +
                                      " has a `key` in the cluster file, pass that key to --author");
 }
 
-Status CheckAge(std::uint64_t max_age, const chain::Proven& proven) {
+Status CheckAge(std::uint64_t max_age, const chain::VerifiedProof& proven) {
   const std::uint64_t now = system::WallNow() / kSecond;
-  const std::uint64_t signed_at = proven.head.Time();
+  const std::uint64_t signed_at = proven.head.MedianTime();
   const auto is_too_old = [&](std::uint64_t time) { return time < now && now - time > max_age; };
   CAIRN_RETURN_IF_ERROR(chain::CheckNotRecovered(proven));
   // Retired keys can sign any date.
-  if (proven.retired != 0 && is_too_old(proven.retired_time / kSecond)) {
+  if (proven.retired_at != 0 && is_too_old(proven.retired_time / kSecond)) {
     return Status::Integrity("its keys were retired " + text::TimeText(proven.retired_time) +
                              ", which is too long ago; get a new proof");
   }
@@ -130,12 +131,13 @@ Status CheckAge(std::uint64_t max_age, const chain::Proven& proven) {
              : Status::Ok();
 }
 
-Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
-  if (words.slot && *words.slot != file.proof.slot) {
+Status CheckFileDemands(const ProveArgs& args, const ProofFile& file) {
+  if (args.slot && *args.slot != file.proof.slot) {
     return Status::Integrity("the proof is for slot " + std::to_string(file.proof.slot));
   }
-  if (words.witness) {
-    const std::optional<chain::Verifier> witness = chain::ParseVerifier(BareWord(*words.witness));
+  if (args.witness) {
+    const std::optional<chain::Verifier> witness =
+        chain::ParseVerifier(TrimArgument(*args.witness));
     if (!witness) {
       return Status::Usage("--witness takes a C2SP verifier key: name+id+key");
     }
@@ -143,41 +145,43 @@ Status CheckFileDemands(const ProveWords& words, const ProofFile& file) {
       return Status::Integrity("the witness " + witness->name + " did not sign its head");
     }
   }
-  return words.author ? CheckAuthor(*words.author, file.proven) : Status::Ok();
+  return args.author ? CheckAuthor(*args.author, file.proven) : Status::Ok();
 }
 
 /// Describes how the proof relates to the user's saved head, or returns "" if there is nothing to
 /// report. Returns kIntegrity if the two histories fork.
-Result<std::string> CompareWithMemory(const ProofFile& file, const chain::Trusted& trusted) {
-  const client::HeadMemory memory(client::StateDirectory("heads"));
-  if (std::string words = memory.RestoreBetween(file.proof, file.proven, trusted);
-      !words.empty() || file.proven.abandoned != 0) {
-    return words;
+Result<std::string> CompareWithSavedHead(const ProofFile& file,
+                                         const chain::TrustAnchors& trusted) {
+  const client::HeadStore saved_heads(client::StateDirectory("heads"));
+  if (std::string message = saved_heads.DescribeRestoreBetween(file.proof, file.proven, trusted);
+      !message.empty() || file.proven.abandoned_at != 0) {
+    return message;
   }
-  const auto compared = memory.Compare(file.proof, file.proven);
+  const auto compared = saved_heads.Compare(file.proof, file.proven);
   CAIRN_RETURN_IF_ERROR(compared.status());
-  const client::HeadMemory::Comparison& known = compared.value();
+  const client::HeadStore::Comparison& known = compared.value();
   if (known.size == 0) {
     return std::string();
   }
   const std::string head =
       "the head of " + text::CountText(known.size) + " blocks that this client saved earlier";
-  if (known.kinship == chain::Kinship::kForked) {
+  if (known.relation == chain::HeadRelation::kForked) {
     return Status::Integrity(
         "its history excludes " + head + ": somebody rewrote the history" +
-        (known.evidence.empty() ? "" : "; the evidence is in " + known.evidence));
+        (known.evidence_path.empty() ? "" : "; the evidence is in " + known.evidence_path));
   }
-  return (known.kinship == chain::Kinship::kUnknown ? "not compared with " : "agrees with ") + head;
+  return (known.relation == chain::HeadRelation::kUnknown ? "not compared with " : "agrees with ") +
+         head;
 }
 
-std::string VerdictOn(const ProveWords& words, const chain::ProofGroup& group) {
-  return words.is_unverified ? "is not verified; `cairn verify` checks it against your cluster key"
-                             : VerdictText(words.demands, group);
+std::string GroupVerdictText(const ProveArgs& args, const chain::ProofGroup& group) {
+  return args.is_unverified ? "is not verified; `cairn verify` checks it against your cluster key"
+                            : VerdictText(args.demands, group);
 }
 
 /// Returns a file's line of output. A field that does not apply is null.
-text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
-                      const ProveWords& words, const chain::ProofGroup& group, bool is_first) {
+text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file, const ProveArgs& args,
+                      const chain::ProofGroup& group, bool is_first) {
   text::Json json{{"file", path}, {"ok", group.status.ok()}};
   if (!group.status.ok()) {
     json["error"] = CodeName(group.status.code());
@@ -186,16 +190,17 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
     json["message"] = is_first ? message : message.substr(0, message.find('\n'));
     return json;
   }
-  const chain::Proven& proven = file->proven;
+  const chain::VerifiedProof& proven = file->proven;
   json["error"] = nullptr;
-  json["verified"] = !words.is_unverified;
+  json["verified"] = !args.is_unverified;
   json["slot"] = proven.block.slot;
   json["index"] = proven.request ? text::Json(proven.request->index) : text::Json(nullptr);
   json["block"] = proven.hash.Hex();
   json["time"] = proven.block.time;
   json["request"] = nullptr;
   if (proven.request) {
-    text::Json request = json::RequestJson(proven.request->request, AuthorOf(file.value()));
+    text::Json request =
+        json::RequestJson(proven.request->request, ReceiptAuthorName(file.value()));
     if (!proven.request->shown) {
       request["value"] = nullptr;
     }
@@ -210,10 +215,10 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
     json[proven.request ? "outcome" : range] = StatementJson(file.value());
   }
   json["parts"] = group.parts.size() + group.repeats.size();
-  json["abandoned"] = proven.abandoned == 0 ? text::Json() : text::Json(proven.abandoned);
+  json["abandoned"] = proven.abandoned_at == 0 ? text::Json() : text::Json(proven.abandoned_at);
   json["retired"] = RetiredAt(proven) == 0 ? text::Json() : text::Json(RetiredAt(proven));
   json["after"] = ContinuationJson(proven);
-  json["verdict"] = is_first ? text::Json(VerdictOn(words, group)) : text::Json();
+  json["verdict"] = is_first ? text::Json(GroupVerdictText(args, group)) : text::Json();
   json["size"] = proven.head.head.size;
   json["signers"] = text::Json::array();
   for (const auto& [node, seconds] : proven.head.signed_at) {
@@ -221,7 +226,8 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file,
   }
   json["members"] = proven.signers.size();
   json["cluster_key"] = proven.head.head.origin;
-  json["memory"] = file->memory.empty() ? text::Json(nullptr) : text::Json(file->memory);
+  json["memory"] =
+      file->head_comparison.empty() ? text::Json(nullptr) : text::Json(file->head_comparison);
   return json;
 }
 
@@ -230,40 +236,40 @@ struct NamedProof {
   std::string path;
   Result<ProofFile> file;
 };
-using IndexOfProof = std::map<const chain::Proven*, std::size_t>;
+using ProofIndexMap = std::map<const chain::VerifiedProof*, std::size_t>;
 
-Status CheckGroup(const ProveWords& words, const chain::ProofGroup& group,
-                  const std::vector<NamedProof>& files, const IndexOfProof& index) {
+Status CheckGroup(const ProveArgs& args, const chain::ProofGroup& group,
+                  const std::vector<NamedProof>& files, const ProofIndexMap& index) {
   CAIRN_RETURN_IF_ERROR(group.status);
-  for (const chain::Proven* part : group.LastProof()) {
-    CAIRN_RETURN_IF_ERROR(words.max_age ? CheckAge(*words.max_age, *part) : Status::Ok());
+  for (const chain::VerifiedProof* part : group.LastProof()) {
+    CAIRN_RETURN_IF_ERROR(args.max_age ? CheckAge(*args.max_age, *part) : Status::Ok());
   }
-  for (const chain::Proven* part : group.parts) {
-    CAIRN_RETURN_IF_ERROR(CheckFileDemands(words, files[index.at(part)].file.value()));
+  for (const chain::VerifiedProof* part : group.parts) {
+    CAIRN_RETURN_IF_ERROR(CheckFileDemands(args, files[index.at(part)].file.value()));
   }
-  CAIRN_RETURN_IF_ERROR(chain::CheckDemands(words.demands, group));
-  return CheckRequest(words, PartWithKey(group, words.key.value_or("")));
+  CAIRN_RETURN_IF_ERROR(chain::CheckDemands(args.demands, group));
+  return CheckRequest(args, FindPartForKey(group, args.key.value_or("")));
 }
 
 /// Returns the name of the group's first file, or those of all files of an audit.
-std::string NameOfGroup(const chain::ProofGroup& group, const std::vector<NamedProof>& files,
-                        const IndexOfProof& index) {
+std::string ProofGroupName(const chain::ProofGroup& group, const std::vector<NamedProof>& files,
+                           const ProofIndexMap& index) {
   std::set<std::string_view> seen;
   std::string names;
-  for (const chain::Proven* part : group.All()) {
+  for (const chain::VerifiedProof* part : group.All()) {
     const std::string& path = files[index.at(part)].path;
-    if (names.empty() || part->continued) {
-      names += seen.insert(path).second ? ", " + text::Printable(path) : "";
+    if (names.empty() || part->continuation) {
+      names += seen.insert(path).second ? ", " + text::EscapeForTerminal(path) : "";
     }
   }
   return (seen.size() > 1 ? "the audit of " : "") + names.substr(2);
 }
 
 /// Checks the demands, prints a verdict for each group of files, and returns the first error code.
-Code PrintVerdicts(const Streams& streams, const ProveWords& words,
+Code PrintVerdicts(const Streams& streams, const ProveArgs& args,
                    const std::vector<NamedProof>& files) {
-  std::vector<const chain::Proven*> valid;
-  IndexOfProof index;
+  std::vector<const chain::VerifiedProof*> valid;
+  ProofIndexMap index;
   for (std::size_t i = 0; i < files.size(); ++i) {
     if (files[i].file.ok()) {
       index[valid.emplace_back(&files[i].file->proven)] = i;
@@ -272,8 +278,8 @@ Code PrintVerdicts(const Streams& streams, const ProveWords& words,
   std::vector<chain::ProofGroup> groups = chain::GroupParts(valid);
   std::vector<const chain::ProofGroup*> group_of(files.size());
   for (chain::ProofGroup& group : groups) {
-    group.status = CheckGroup(words, group, files, index);
-    for (const chain::Proven* part : group.All()) {
+    group.status = CheckGroup(args, group, files, index);
+    for (const chain::VerifiedProof* part : group.All()) {
       group_of[index[part]] = &group;
     }
   }
@@ -284,20 +290,23 @@ Code PrintVerdicts(const Streams& streams, const ProveWords& words,
     const chain::ProofGroup& group = file.ok() ? *group_of[i] : failed;
     const bool is_first = group.parts.empty() || index[group.parts.front()] == i;
     code = code == Code::kOk ? group.status.code() : code;
-    const std::string path = system::ShownPath(given_path, given_path);
-    if (words.json) {
-      *streams.out << text::Dump(ProvenJson(path, file, words, group, is_first)) << "\n";
+    const std::string path = system::RedactPath(given_path, given_path);
+    if (args.json) {
+      *streams.out << text::Dump(ProvenJson(path, file, args, group, is_first)) << "\n";
     } else if (is_first && !group.status.ok()) {
-      *streams.err << "cairn " << words.command << ": "
-                   << (file.ok() ? NameOfGroup(group, files, index) : text::Printable(path)) << ": "
-                   << text::EscapeInvisible(group.status.message()) << "\n";
+      *streams.err << "cairn " << args.command << ": "
+                   << (file.ok() ? ProofGroupName(group, files, index)
+                                 : text::EscapeForTerminal(path))
+                   << ": " << text::EscapeInvisible(group.status.message()) << "\n";
     } else if (is_first) {
-      *streams.out << NameOfGroup(group, files, index) << " " << VerdictOn(words, group) << "\n"
+      *streams.out << ProofGroupName(group, files, index) << " " << GroupVerdictText(args, group)
+                   << "\n"
                    << ContinuationText(*group.parts.back());
-      const std::vector<const chain::Proven*> all = group.All();
-      for (const chain::Proven* part : all) {
+      const std::vector<const chain::VerifiedProof*> all = group.All();
+      for (const chain::VerifiedProof* part : all) {
         const NamedProof& named = files[index[part]];
-        *streams.out << (all.size() > 1 ? "  part     " + text::Printable(named.path) + "\n" : "")
+        *streams.out << (all.size() > 1 ? "  part     " + text::EscapeForTerminal(named.path) + "\n"
+                                        : "")
                      << text::EscapeInvisible(ProvenText(named.file.value()));
       }
     }
@@ -307,54 +316,57 @@ Code PrintVerdicts(const Streams& streams, const ProveWords& words,
 
 /// Checks single proofs against all that the user trusts.
 struct ProofChecker {
-  const ProveWords* words;
-  chain::Trusted trusted;
+  const ProveArgs* args;
+  chain::TrustAnchors trusted;
   std::optional<chain::Audit> audit = {};
-  std::optional<chain::Proven> remembered = {};
-  std::optional<chain::Proven> known = {};  // From --head.
+  std::optional<chain::VerifiedProof> saved_head = {};
+  std::optional<chain::VerifiedProof> trusted_head = {};  // From --head.
 
   Result<ProofFile> Check(chain::Proof proof) {
-    Result<chain::Proven> proven = audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
+    Result<chain::VerifiedProof> proven =
+        audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
     CAIRN_RETURN_IF_ERROR(proven.status());
     ProofFile file{std::move(proof), std::move(proven).value()};
     Status status =
-        remembered ? CheckAgainstKnownHead(*remembered, file.proof, &file.proven) : Status::Ok();
+        saved_head ? CheckAgainstKnownHead(*saved_head, file.proof, &file.proven) : Status::Ok();
     // The `history` line covers the saved head. In an audit, --after determines the trusted keys.
-    file.proven.is_older = file.proven.is_untied = false;
+    file.proven.is_older = file.proven.may_diverge = false;
     file.proven.is_unconfirmed = file.proven.is_unconfirmed && !audit;
-    status =
-        status.ok() && known ? CheckAgainstKnownHead(*known, file.proof, &file.proven) : status;
+    status = status.ok() && trusted_head
+                 ? CheckAgainstKnownHead(*trusted_head, file.proof, &file.proven)
+                 : status;
     // This also saves the evidence of a fork.
-    Result<std::string> memory = CompareWithMemory(file, trusted);
-    if (!memory.ok() || !status.ok()) {
-      return memory.ok() ? status : memory.status();
+    Result<std::string> comparison = CompareWithSavedHead(file, trusted);
+    if (!comparison.ok() || !status.ok()) {
+      return comparison.ok() ? status : comparison.status();
     }
-    file.memory = std::move(memory).value();
-    file.author = words->author.value_or("");
+    file.head_comparison = std::move(comparison).value();
+    file.author = args->author.value_or("");
     // All files stay in memory until their parts are joined, and these fields can take megabytes.
     file.proof.legs = std::vector<chain::ProofLeg>();
-    file.proven.lists = std::vector<chain::ProvenList>();
+    file.proven.lists = std::vector<chain::VerifiedList>();
     return file;
   }
 
   std::vector<NamedProof> CheckFiles() {
     std::vector<NamedProof> files;
     // In an audit, a proof needs the one that it continues, so the smallest heads come first.
-    std::multimap<std::pair<Slot, Slot>, std::pair<std::size_t, chain::Proof>> waiting;
-    for (const std::string& path : words->files) {
-      ReadParts(path, [&](Result<chain::Proof> part) {
+    std::multimap<std::pair<Slot, Slot>, std::pair<std::size_t, chain::Proof>> deferred;
+    for (const std::string& path : args->files) {
+      ReadProofParts(path, [&](Result<chain::Proof> part) {
         const Result<chain::SignedHead> unchecked =
-            part.ok() ? chain::OpenHead(part->head, trusted.cluster_key, {}) : part.status();
+            part.ok() ? chain::VerifyHeadSignatures(part->head, trusted.cluster_key, {})
+                      : part.status();
         if (audit && unchecked.ok()) {
           const std::pair order(unchecked->head.size, part->after.size);
-          waiting.emplace(order, std::pair(files.size(), std::move(part).value()));
+          deferred.emplace(order, std::pair(files.size(), std::move(part).value()));
           files.push_back({path, ProofFile{}});
         } else {
           files.push_back({path, part.ok() ? Check(std::move(part).value()) : part.status()});
         }
       });
     }
-    for (auto& [order, part] : waiting) {
+    for (auto& [order, part] : deferred) {
       files[part.first].file = Check(std::move(part.second));
     }
     return files;
@@ -362,181 +374,191 @@ struct ProofChecker {
 };
 
 /// Splits an argument into a revision and the text after the separator.
-std::optional<std::pair<Revision, std::string>> SplitRevision(const std::string& word,
+std::optional<std::pair<Revision, std::string>> SplitRevision(const std::string& arg,
                                                               char separator) {
   Revision revision = 0;
-  const char* const end = word.data() + word.size();
-  const auto [at, error] = std::from_chars(word.data(), end, revision);
+  const char* const end = arg.data() + arg.size();
+  const auto [at, error] = std::from_chars(arg.data(), end, revision);
   return error == std::errc() && at != end && *at == separator
              ? std::optional(std::pair(revision, std::string(at + 1, end)))
              : std::nullopt;
 }
 
-Status ParseExceptions(ProveWords* words) {
-  for (const std::string& word : words->accepted_changes) {
-    const auto change = SplitRevision(word, ':');
+Status ParseExceptions(ProveArgs* args) {
+  for (const std::string& arg : args->accepted_changes) {
+    const auto change = SplitRevision(arg, ':');
     if (!change) {
       return Status::Usage("--accept-change takes REVISION:KEY, such as 4:log/2, not " +
-                           text::QuoteUnlessSecret(word, 80));
+                           text::QuoteUnlessSecret(arg, 80));
     }
-    words->demands.accepted_changes.insert(*change);
+    args->demands.accepted_changes.insert(*change);
   }
-  for (const std::string& word : words->accepted_gaps) {
-    const auto first = SplitRevision(word + "-", '-');
+  for (const std::string& arg : args->accepted_gaps) {
+    const auto first = SplitRevision(arg + "-", '-');
     const auto last = first ? SplitRevision(first->second, '-') : std::nullopt;
     if (!last || !last->second.empty()) {
       return Status::Usage("--accept-gap takes two revisions, such as 7-12, not " +
-                           text::QuoteUnlessSecret(word, 80));
+                           text::QuoteUnlessSecret(arg, 80));
     }
-    words->demands.accepted_gaps.emplace_back(first->first, last->first);
+    args->demands.accepted_gaps.emplace_back(first->first, last->first);
   }
   return Status::Ok();
 }
 
 /// Verifies the file against the keys that it names, and prints them for the user to compare.
-int Show(ProveWords words, const Streams& streams) {
-  words.is_unverified = true;
-  const std::string& path = words.files.front();
-  chain::Trusted claimed;
+int ShowProof(ProveArgs args, const Streams& streams) {
+  args.is_unverified = true;
+  const std::string& path = args.files.front();
+  chain::TrustAnchors claimed;
   std::vector<NamedProof> files;
-  ReadParts(path, [&](Result<chain::Proof> part) {
-    chain::Trusted own = part.ok() ? chain::ClaimedBy(part.value()) : chain::Trusted{};
+  ReadProofParts(path, [&](Result<chain::Proof> part) {
+    chain::TrustAnchors own =
+        part.ok() ? chain::ClaimedAnchors(part.value()) : chain::TrustAnchors{};
     own.cluster_key = claimed.cluster_key = files.empty() ? own.cluster_key : claimed.cluster_key;
-    Result<chain::Proven> proven = part.ok() ? chain::CheckProof(part.value(), own) : part.status();
+    Result<chain::VerifiedProof> proven =
+        part.ok() ? chain::CheckProof(part.value(), own) : part.status();
     files.push_back(
         {path, proven.ok() ? Result<ProofFile>({std::move(part).value(), std::move(proven).value()})
                            : proven.status()});
     claimed.recoveries.merge(own.recoveries);
   });
-  const Code code = PrintVerdicts(streams, words, files);
-  if (code == Code::kOk && !words.json) {
+  const Code code = PrintVerdicts(streams, args, files);
+  if (code == Code::kOk && !args.json) {
     *streams.out << "  it names this cluster key:\n  " << claimed.cluster_key << "\n";
     for (const auto& [slot, hash] : claimed.recoveries) {
       *streams.out << "  and this recovery, which anybody with a backup could have made:\n  "
                    << slot << ":" << hash.Hex() << "\n";
     }
   }
-  return Written(streams, code);
+  return FinishOutput(streams, code);
 }
 
-void AddExceptions(CLI::App* verb, ProveWords* words) {
-  verb->add_option("--accept-change", words->accepted_changes, "accept this overwrite or delete")
+void AddExceptionOptions(CLI::App* command, ProveArgs* args) {
+  command->add_option("--accept-change", args->accepted_changes, "accept this overwrite or delete")
       ->needs("--append-only")
       ->type_name("REVISION:KEY")
       ->allow_extra_args(false);
-  verb->add_option("--accept-gap", words->accepted_gaps,
+  command
+      ->add_option("--accept-gap", args->accepted_gaps,
                    "accept that no proof shows these revisions")
       ->type_name("FIRST-LAST")
       ->allow_extra_args(false);
 }
 
-void AddDemands(CLI::App* verb, ProveWords* words) {
-  verb->add_option(
-          "--key", words->key,
+void AddDemandOptions(CLI::App* command, ProveArgs* args) {
+  command
+      ->add_option(
+          "--key", args->key,
           "the proof must show this key; exit code 3 if it shows no change, or no such key")
       ->type_name("KEY");
-  verb->add_option("--value", words->value_file, "the key must have the value in this file")
+  command->add_option("--value", args->value_file, "the key must have the value in this file")
       ->type_name("FILE");
-  verb->add_option(
-          "--author", words->author,
+  command
+      ->add_option(
+          "--author", args->author,
           "the receipt must name this writer: its public key, or its name if it has no key")
       ->type_name("CLIENT");
-  verb->add_option("--slot", words->slot, "the proof must be for this slot")->type_name("SLOT");
-  verb->add_option("--max-age", words->max_age, "the head's signature must be at most this old")
+  command->add_option("--slot", args->slot, "the proof must be for this slot")->type_name("SLOT");
+  command->add_option("--max-age", args->max_age, "the head's signature must be at most this old")
       ->type_name("TIME");
-  verb->add_option_function<std::string>(
-          "--witness", [words](const std::string& key) { words->witness = key; },
+  command
+      ->add_option_function<std::string>(
+          "--witness", [args](const std::string& key) { args->witness = key; },
           "this witness (a C2SP verifier key) must also have signed the head")
       ->type_name("VKEY");
-  verb->add_option("--head", words->head_file,
+  command
+      ->add_option("--head", args->head_file,
                    "a recent head that you trust; detects proofs that retired keys have signed")
       ->type_name("FILE");
-  verb->add_flag("--newest", words->demands.newest,
-                 "the proof must be for its head's revision, and must extend --head");
-  verb->add_option("--at", words->demands.at,
+  command->add_flag("--newest", args->demands.newest,
+                    "the proof must be for its head's revision, and must extend --head");
+  command
+      ->add_option("--at", args->demands.at,
                    "the proof must be for this revision; without it, --absent and --append-only "
                    "imply --newest")
       ->check(NotNegative())
       ->type_name("REVISION");
-  verb->add_option_function<std::string>(
-          "--prefix", [words](const std::string& prefix) { words->demands.prefix = prefix; },
+  command
+      ->add_option_function<std::string>(
+          "--prefix", [args](const std::string& prefix) { args->demands.prefix = prefix; },
           "the proof, with its parts, must cover all keys with this prefix")
       ->type_name("PREFIX");
-  verb->add_option("--absent", words->demands.absent, "the proof must show that this key is absent")
+  command
+      ->add_option("--absent", args->demands.absent, "the proof must show that this key is absent")
       ->type_name("KEY")
       ->allow_extra_args(false);
-  verb->add_flag("--append-only", words->demands.append_only,
-                 "the proof must show that no key was ever overwritten or deleted");
+  command->add_flag("--append-only", args->demands.append_only,
+                    "the proof must show that no key was ever overwritten or deleted");
   // An unset variable in a script must not switch a check off.
   for (const char* name : {"--value", "--slot", "--head", "--absent", "--at"}) {
-    verb->get_option(name)->check(NotEmpty("give a value, or omit the option"));
+    command->get_option(name)->check(NotEmpty("give a value, or omit the option"));
   }
 }
 
 }  // namespace
 
-int VerifyProofs(ProveWords words, const Streams& streams) {
-  const Status parsed = ParseExceptions(&words);
-  const Result<chain::Trusted> trusted = parsed.ok() ? TrustedOf(words.trust) : parsed;
+int VerifyProofs(ProveArgs args, const Streams& streams) {
+  const Status parsed = ParseExceptions(&args);
+  const Result<chain::TrustAnchors> trusted = parsed.ok() ? ResolveTrust(args.trust) : parsed;
   if (!trusted.ok()) {
-    return Refuse(streams, words.json, words.command, trusted.status());
+    return ReportError(streams, args.json, args.command, trusted.status());
   }
-  if (!words.value_file.empty()) {
-    words.value = storage::ReadSmallFile(storage::AbsolutePath(words.value_file), kMaxValueBytes);
+  if (!args.value_file.empty()) {
+    args.value = storage::ReadSmallFile(storage::AbsolutePath(args.value_file), kMaxValueBytes);
   }
-  ProofChecker checker{&words, trusted.value()};
-  if (trusted->kept != nullptr) {
+  ProofChecker checker{&args, trusted.value()};
+  if (trusted->kept_proof != nullptr) {
     checker.audit.emplace(trusted.value());
   }
-  if (!words.head_file.empty()) {
-    const Result<chain::Proof> last = ReadLastPart(words.head_file);
-    Result<chain::Proven> head =
+  if (!args.head_file.empty()) {
+    const Result<chain::Proof> last = ReadLastProofPart(args.head_file);
+    Result<chain::VerifiedProof> head =
         last.ok() ? chain::CheckProof(last.value(), trusted.value()) : last.status();
     if (!head.ok()) {
-      return Refuse(
-          streams, words.json, words.command,
-          {head.status().code(), "--head " + words.head_file + ": " + head.status().message()});
+      return ReportError(
+          streams, args.json, args.command,
+          {head.status().code(), "--head " + args.head_file + ": " + head.status().message()});
     }
-    checker.known = std::move(head).value();
+    checker.trusted_head = std::move(head).value();
   }
   // CompareWithSavedHead reports a saved head that is unreadable.
-  const auto remembered =
-      client::HeadMemory(client::StateDirectory("heads")).Recall(trusted->cluster_key);
-  if (remembered.ok() && remembered.value()) {
-    checker.remembered = remembered.value()->proven;
+  const auto saved_head =
+      client::HeadStore(client::StateDirectory("heads")).Load(trusted->cluster_key);
+  if (saved_head.ok() && saved_head.value()) {
+    checker.saved_head = saved_head.value()->verified;
   }
-  return Written(streams, PrintVerdicts(streams, words, checker.CheckFiles()));
+  return FinishOutput(streams, PrintVerdicts(streams, args, checker.CheckFiles()));
 }
 
-std::vector<CLI::Option*> AddProofOptions(CLI::App* verb, ProveWords* words) {
-  const auto others = std::ssize(verb->get_options());
-  AddAfter(verb, &words->trust);
-  AddDemands(verb, words);
-  AddExceptions(verb, words);
-  const std::vector<CLI::Option*> all = verb->get_options();
+std::vector<CLI::Option*> AddProofOptions(CLI::App* command, ProveArgs* args) {
+  const auto others = std::ssize(command->get_options());
+  AddAfter(command, &args->trust);
+  AddDemandOptions(command, args);
+  AddExceptionOptions(command, args);
+  const std::vector<CLI::Option*> all = command->get_options();
   return {all.begin() + others, all.end()};
 }
 
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams) {
   CLI::App* prove = app->add_subcommand("prove", "Show a proof file; `cairn verify` verifies it");
   prove->require_subcommand(1);
-  const auto words = std::make_shared<ProveWords>();
-  const auto add = [&](const char* name, const char* what, int (*run)(ProveWords, const Streams&)) {
-    CLI::App* verb = prove->add_subcommand(name, what);
-    verb->add_flag("--json", words->json, "print one JSON object for each file or part");
-    verb->callback([=] {
-      words->command = std::string("prove ") + name;
-      *exit_code = run(*words, streams);
+  const auto args = std::make_shared<ProveArgs>();
+  const auto add = [&](const char* name, const char* what, int (*run)(ProveArgs, const Streams&)) {
+    CLI::App* command = prove->add_subcommand(name, what);
+    command->add_flag("--json", args->json, "print one JSON object for each file or part");
+    command->callback([=] {
+      args->command = std::string("prove ") + name;
+      *exit_code = run(*args, streams);
     });
-    return verb;
+    return command;
   };
   CLI::App* verify =
       add("verify", "The same as `cairn verify`, for proof files only", VerifyProofs);
-  verify->add_option("FILE", words->files, "the proof files")->required();
-  AddTrust(verify, &words->trust);
-  AddProofOptions(verify, words.get());
-  add("show", "Print the content of a proof file without verifying it", Show)
-      ->add_option("FILE", words->files, "the proof file")
+  verify->add_option("FILE", args->files, "the proof files")->required();
+  AddTrustOptions(verify, &args->trust);
+  AddProofOptions(verify, args.get());
+  add("show", "Print the content of a proof file without verifying it", ShowProof)
+      ->add_option("FILE", args->files, "the proof file")
       ->required()
       ->expected(1);
 }

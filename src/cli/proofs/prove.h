@@ -13,10 +13,10 @@
 
 namespace cairn::cli {
 
-struct ProveWords {
+struct ProveArgs {
   std::string command;  ///< The command's name in messages, such as "verify".
   std::vector<std::string> files;
-  TrustWords trust;
+  TrustArgs trust;
   bool json = false;
   std::string head_file;
   // What the proofs must show.
@@ -34,9 +34,9 @@ struct ProveWords {
 };
 
 /// Adds the options that apply only to proofs, and returns them.
-std::vector<CLI::Option*> AddProofOptions(CLI::App* verb, ProveWords* words);
+std::vector<CLI::Option*> AddProofOptions(CLI::App* command, ProveArgs* args);
 /// Prints a verdict for each proof, and returns the exit code.
-[[nodiscard]] int VerifyProofs(ProveWords words, const Streams& streams);
+[[nodiscard]] int VerifyProofs(ProveArgs args, const Streams& streams);
 
 /// Adds `cairn prove`. `exit_code` must stay valid until parsing ends.
 void AddProve(CLI::App* app, int* exit_code, const Streams& streams);

@@ -10,7 +10,7 @@
 namespace cairn::cli {
 namespace {
 
-using chain::StatedChange;
+using chain::StatementChange;
 
 std::string QuoteKey(std::string_view key) { return text::Quote(key, key.size()); }
 
@@ -20,24 +20,24 @@ std::string StatedValueText(const ProofFile& file, std::size_t index, const Hash
   return values ? " = " + text::Quote((*values)[index], 200) : ", SHA-256 " + digest.Hex();
 }
 
-std::string StatedText(const StatedChange& change) {
+std::string StatedChangeText(const StatementChange& change) {
   const std::string key = QuoteKey(change.key);
-  if (change.kind == StatedChange::Kind::kPut) {
+  if (change.kind == StatementChange::Kind::kPut) {
     return "put " + key + ", SHA-256 " + change.digest.Hex();
   }
-  return change.kind == StatedChange::Kind::kDelete
+  return change.kind == StatementChange::Kind::kDelete
              ? "del " + key
              : "del " + std::to_string(change.count) + " keys, the first " + key +
                    " and the last " + QuoteKey(change.last);
 }
 
-text::Json StatedJson(const StatedChange& change) {
-  const bool is_put = change.kind == StatedChange::Kind::kPut;
-  text::Json json{{"op", is_put ? "put" : "del"}, {"key", text::BytesJson(change.key)}};
+text::Json StatedChangeJson(const StatementChange& change) {
+  const bool is_put = change.kind == StatementChange::Kind::kPut;
+  text::Json json{{"op", is_put ? "put" : "del"}, {"key", text::BytesToJson(change.key)}};
   if (is_put) {
     json["value_sha256"] = change.digest.Hex();
-  } else if (change.kind == StatedChange::Kind::kDeletes) {
-    json["last"] = text::BytesJson(change.last);
+  } else if (change.kind == StatementChange::Kind::kDeletes) {
+    json["last"] = text::BytesToJson(change.last);
     json["count"] = change.count;
   }
   return json;
@@ -48,8 +48,8 @@ std::string OutcomeText(const chain::Statement& outcome) {
     return "  outcome  the request changed no key\n";
   }
   std::string lines = "  outcome  revision " + std::to_string(outcome.revision) + "\n";
-  for (const StatedChange& change : outcome.changes) {
-    lines += "           " + StatedText(change) + "\n";
+  for (const StatementChange& change : outcome.changes) {
+    lines += "           " + StatedChangeText(change) + "\n";
   }
   return lines;
 }
@@ -70,7 +70,7 @@ std::string StatedEventsText(const ProofFile& file) {
   const chain::Statement& statement = *file.proven.statement;
   std::string lines;
   for (std::size_t i = 0; i < statement.events.size(); ++i) {
-    const chain::StatedEvent& event = statement.events[i];
+    const chain::StatementEvent& event = statement.events[i];
     lines += "  change   revision " + std::to_string(event.revision) + ", " +
              text::TimeText(event.time) +
              (event.author.IsNone() ? "" : ", by " + config::AuthorText({}, event.author)) +
@@ -85,10 +85,10 @@ text::Json PositionJson(const chain::SpanPosition& at) {
                           : text::Json{{"revision", at.revision}, {"offset", at.offset}};
 }
 
-std::string WhatText(const ProofFile& file) {
-  const chain::ProvenRequest& proven = *file.proven.request;
+std::string ProvenRequestText(const ProofFile& file) {
+  const chain::VerifiedRequest& proven = *file.proven.request;
   return proven.shown
-             ? RequestText(proven.request, AuthorOf(file))
+             ? RequestText(proven.request, ReceiptAuthorName(file))
              : api::NameOf(proven.request.op) +
                    (proven.request.key.empty() ? "" : " " + text::Quote(proven.request.key)) +
                    ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
@@ -96,20 +96,20 @@ std::string WhatText(const ProofFile& file) {
 
 }  // namespace
 
-std::string AuthorOf(const ProofFile& file) {
+std::string ReceiptAuthorName(const ProofFile& file) {
   return file.author.empty() ? config::AuthorText({}, file.proven.request->request.author)
                              : file.author;
 }
 
 std::string ProvenText(const ProofFile& file) {
-  const chain::Proven& proven = file.proven;
+  const chain::VerifiedProof& proven = file.proven;
   std::string text;
   if (const Slot slot = RetiredAt(proven)) {
     text =
         "  keys     retired at slot " + std::to_string(slot) + "; a refreshed proof is stronger\n";
   }
   if (proven.request) {
-    text += "  request  " + WhatText(file) + "\n";
+    text += "  request  " + ProvenRequestText(file) + "\n";
   }
   if (proven.statement) {
     text += StatementText(file);
@@ -118,7 +118,8 @@ std::string ProvenText(const ProofFile& file) {
   }
   return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
          text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
-         HeadText(proven) + "\n" + (file.memory.empty() ? "" : "  history  " + file.memory + "\n");
+         HeadText(proven) + "\n" +
+         (file.head_comparison.empty() ? "" : "  history  " + file.head_comparison + "\n");
 }
 
 std::string StatementText(const ProofFile& file) {
@@ -128,8 +129,8 @@ std::string StatementText(const ProofFile& file) {
   }
   const Revision revision = statement.question.revision;
   std::string lines = "  range    " + StatedRangeText(statement.question) + "\n";
-  if (!statement.next.empty()) {
-    lines += "           this part ends before " + QuoteKey(statement.next) + "\n";
+  if (!statement.next_key.empty()) {
+    lines += "           this part ends before " + QuoteKey(statement.next_key) + "\n";
   }
   if (const Revision end = statement.next_position.revision; statement.is_changes()) {
     lines += "  span     from revision " + std::to_string(statement.question.begin.revision) +
@@ -143,7 +144,7 @@ std::string StatementText(const ProofFile& file) {
     return lines + StatedEventsText(file);
   }
   for (std::size_t i = 0; i < statement.entries.size(); ++i) {
-    const chain::StatedEntry& entry = statement.entries[i];
+    const chain::StatementEntry& entry = statement.entries[i];
     lines += "  entry    " + QuoteKey(entry.key) + StatedValueText(file, i, entry.digest) +
              ", written at revision " + std::to_string(entry.revision) + "\n";
   }
@@ -154,41 +155,41 @@ text::Json StatementJson(const ProofFile& file) {
   const chain::Statement& statement = *file.proven.statement;
   text::Json items = text::Json::array();
   if (statement.is_outcome()) {
-    for (const StatedChange& change : statement.changes) {
-      items.push_back(StatedJson(change));
+    for (const StatementChange& change : statement.changes) {
+      items.push_back(StatedChangeJson(change));
     }
     return {{"revision", statement.changes.empty() ? text::Json() : text::Json(statement.revision)},
             {"changes", std::move(items)}};
   }
   const auto& values = file.proof.statement->values;
-  for (const chain::StatedEntry& entry : statement.entries) {
+  for (const chain::StatementEntry& entry : statement.entries) {
     items.push_back(
-        {{"key", text::BytesJson(entry.key)},
-         {"value", values ? text::BytesJson((*values)[items.size()]) : text::Json()},
+        {{"key", text::BytesToJson(entry.key)},
+         {"value", values ? text::BytesToJson((*values)[items.size()]) : text::Json()},
          {"value_sha256", entry.digest.Hex()},
          {"created", entry.created},
          {"revision", entry.revision},
          {"version", entry.version},
          {"lease", entry.lease == 0 ? text::Json() : text::Json(text::ClientText(entry.lease))}});
   }
-  for (const chain::StatedEvent& event : statement.events) {
+  for (const chain::StatementEvent& event : statement.events) {
     const bool is_put = !event.is_delete;
     const std::string author = config::AuthorText({}, event.author);
     items.push_back(
         {{"op", is_put ? "put" : "del"},
-         {"key", text::BytesJson(event.key)},
-         {"value", values && is_put ? text::BytesJson((*values)[items.size()]) : text::Json()},
+         {"key", text::BytesToJson(event.key)},
+         {"value", values && is_put ? text::BytesToJson((*values)[items.size()]) : text::Json()},
          {"value_sha256", is_put ? text::Json(event.digest.Hex()) : text::Json()},
          {"revision", event.revision},
          {"time", event.time},
          {"author", author.empty() ? text::Json() : text::Json(author)}});
   }
   const auto bound = [](const std::string& key) {
-    return key.empty() ? text::Json() : text::BytesJson(key);
+    return key.empty() ? text::Json() : text::BytesToJson(key);
   };
-  text::Json json{{"from", text::BytesJson(statement.question.from)},
+  text::Json json{{"from", text::BytesToJson(statement.question.from)},
                   {"to", bound(statement.question.to)},
-                  {"next", bound(statement.next)},
+                  {"next", bound(statement.next_key)},
                   {"revision", statement.question.revision},
                   {"newest", statement.question.revision == statement.revision},
                   {"items", std::move(items)}};

@@ -13,7 +13,7 @@ namespace cairn::cli {
 /// Returns the JSON field `outcome`, `entries` or `changes`. Requires: the proof has a statement.
 [[nodiscard]] text::Json StatementJson(const ProofFile& file);
 /// Returns the name of the request's author. Requires: the file is a receipt.
-[[nodiscard]] std::string AuthorOf(const ProofFile& file);
+[[nodiscard]] std::string ReceiptAuthorName(const ProofFile& file);
 /// Returns all lines that follow the verdict on a proof.
 [[nodiscard]] std::string ProvenText(const ProofFile& file);
 

@@ -18,19 +18,21 @@ text::Json SignersJson(const chain::ListSummary& list) {
 /// Returns what the known head shows about the last proof, and what the auditor has accepted.
 std::string CaveatsText(const chain::Demands& demands, const chain::ProofGroup& group) {
   const auto last = group.LastProof();
-  const auto any = [&last](bool chain::Proven::* flag) { return std::ranges::any_of(last, flag); };
-  const auto retired =
-      std::ranges::find_if(last, [](const chain::Proven* part) { return RetiredAt(*part) != 0; });
+  const auto any = [&last](bool chain::VerifiedProof::* flag) {
+    return std::ranges::any_of(last, flag);
+  };
+  const auto retired = std::ranges::find_if(
+      last, [](const chain::VerifiedProof* part) { return RetiredAt(*part) != 0; });
   std::string text = retired == last.end() ? ""
                                            : "; its keys were retired at slot " +
                                                  std::to_string(RetiredAt(**retired));
-  text += any(&chain::Proven::is_older) ? "; it is older than the known head" : "";
-  text += any(&chain::Proven::is_untied) ? "; it is not tied to the known head" : "";
-  text += any(&chain::Proven::is_unconfirmed)
+  text += any(&chain::VerifiedProof::is_older) ? "; it is older than the known head" : "";
+  text += any(&chain::VerifiedProof::may_diverge) ? "; it is not tied to the known head" : "";
+  text += any(&chain::VerifiedProof::is_unconfirmed)
               ? "; no majority of the known head's keys confirms its keys"
               : "";
-  if (const auto& continued = last.back()->continued) {
-    for (const std::uint64_t size : continued->unlinked) {
+  if (const auto& continued = last.back()->continuation) {
+    for (const std::uint64_t size : continued->unlinked_sizes) {
       text += "; it is not tied to the head of " + std::to_string(size) + " blocks";
     }
   }
@@ -46,16 +48,17 @@ std::string CaveatsText(const chain::Demands& demands, const chain::ProofGroup& 
 }  // namespace
 
 std::string VerdictText(const chain::Demands& demands, const chain::ProofGroup& group) {
-  const chain::Proven& first = *group.parts.front();
+  const chain::VerifiedProof& first = *group.parts.front();
   std::string text = "holds";
-  if (const Slot slot = std::ranges::max(group.parts, {}, &chain::Proven::abandoned)->abandoned) {
+  if (const Slot slot =
+          std::ranges::max(group.parts, {}, &chain::VerifiedProof::abandoned_at)->abandoned_at) {
     text += " only in a history that was abandoned at slot " + std::to_string(slot);
   } else if (group.IsPartial()) {
     text += " for a part of its range";
   }
   if (first.statement && first.request && first.statement->changes.empty()) {
     text += ": the request changed no key";
-  } else if (group.IsOfThePast()) {
+  } else if (group.IsHistorical()) {
     text += ", as of the past revision " +
             std::to_string(group.parts.back()->statement->question.revision);
   }
@@ -71,19 +74,19 @@ std::string VerdictText(const chain::Demands& demands, const chain::ProofGroup& 
   return text + CaveatsText(demands, group);
 }
 
-Slot RetiredAt(const chain::Proven& proven) {
-  return proven.retired != 0 ? proven.retired : proven.superseded;
+Slot RetiredAt(const chain::VerifiedProof& proven) {
+  return proven.retired_at != 0 ? proven.retired_at : proven.superseded_at;
 }
 
-std::string ContinuationText(const chain::Proven& proven) {
-  if (!proven.continued) {
+std::string ContinuationText(const chain::VerifiedProof& proven) {
+  if (!proven.continuation) {
     return "";
   }
-  const chain::Continuation& after = *proven.continued;
-  return "  after    the head of " + std::to_string(after.size) +
-         " blocks, trusting a majority of " + SignersText(after.list) +
-         (after.smallest
-              ? " and of each later list; the smallest has " + SignersText(*after.smallest)
+  const chain::Continuation& after = *proven.continuation;
+  return "  after    the head of " + std::to_string(after.kept_size) +
+         " blocks, trusting a majority of " + SignersText(after.kept_list) +
+         (after.smallest_list
+              ? " and of each later list; the smallest has " + SignersText(*after.smallest_list)
               : "") +
          (after.recovery
               ? "; these keys rest on the recovery " + chain::FormatRecovery(*after.recovery) +
@@ -92,17 +95,17 @@ std::string ContinuationText(const chain::Proven& proven) {
          "\n";
 }
 
-text::Json ContinuationJson(const chain::Proven& proven) {
-  if (!proven.continued) {
+text::Json ContinuationJson(const chain::VerifiedProof& proven) {
+  if (!proven.continuation) {
     return nullptr;
   }
-  const chain::Continuation& after = *proven.continued;
-  return {{"size", after.size},
-          {"list", SignersJson(after.list)},
-          {"smallest", after.smallest ? SignersJson(*after.smallest) : text::Json()},
+  const chain::Continuation& after = *proven.continuation;
+  return {{"size", after.kept_size},
+          {"list", SignersJson(after.kept_list)},
+          {"smallest", after.smallest_list ? SignersJson(*after.smallest_list) : text::Json()},
           {"recovery",
            after.recovery ? text::Json(chain::FormatRecovery(*after.recovery)) : text::Json()},
-          {"unlinked", after.unlinked}};
+          {"unlinked", after.unlinked_sizes}};
 }
 
 }  // namespace cairn::cli

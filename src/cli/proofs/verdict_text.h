@@ -12,10 +12,10 @@ namespace cairn::cli {
 [[nodiscard]] std::string VerdictText(const chain::Demands& demands,
                                       const chain::ProofGroup& group);
 /// Returns the slot at which the proof's keys were replaced, or 0.
-[[nodiscard]] Slot RetiredAt(const chain::Proven& proven);
+[[nodiscard]] Slot RetiredAt(const chain::VerifiedProof& proven);
 /// Returns the line that names the keys whose majority could have lied, or "" without `--after`.
-[[nodiscard]] std::string ContinuationText(const chain::Proven& proven);
+[[nodiscard]] std::string ContinuationText(const chain::VerifiedProof& proven);
 /// Returns the same facts as JSON, or null without `--after`.
-[[nodiscard]] text::Json ContinuationJson(const chain::Proven& proven);
+[[nodiscard]] text::Json ContinuationJson(const chain::VerifiedProof& proven);
 
 }  // namespace cairn::cli

@@ -14,12 +14,12 @@ std::string EntryText(const api::Entry& entry, bool with_value) {
 }
 
 std::string ShownValue(bool to_terminal, const std::string& value) {
-  const auto controls = [](char c) {
+  const auto is_control = [](char c) {
     const auto octet = static_cast<unsigned char>(c);
     return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;
   };
   // The control characters U+0080 to U+009F start with the byte 0xc2 in UTF-8.
-  const bool harmless = std::ranges::none_of(value, controls) && text::IsUtf8(value) &&
+  const bool harmless = std::ranges::none_of(value, is_control) && text::IsUtf8(value) &&
                         value.find('\xc2') == std::string::npos;
   return to_terminal && !harmless ? text::Quote(value, value.size()) : value;
 }

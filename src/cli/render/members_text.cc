@@ -11,26 +11,26 @@
 namespace cairn::cli {
 namespace {
 
-std::string ClientPlaceText(const MemberAddress& address) {
+std::string ClientAddressText(const MemberAddress& address) {
   return address.host.empty()
              ? "-"
              : Printable(address.host, kMaxHostBytes) + ":" + std::to_string(address.client_port);
 }
 
 std::string MemberStateText(const client::MemberState& state, NodeId leader) {
-  return !state.connected                        ? "not connected"
-         : state.member.id == leader             ? "leads"
-         : state.member.votes() && !state.counts ? "connected, without its vote"
-                                                 : "connected";
+  return !state.connected                                    ? "not connected"
+         : state.member.id == leader                         ? "leads"
+         : state.member.is_voter() && !state.is_active_voter ? "connected, without its vote"
+                                                             : "connected";
 }
 
 TableRow MemberRow(const client::MemberState& state, NodeId leader) {
   const Member& member = state.member;
   return {std::to_string(member.id),
-          std::string(NameOfRole(member.role)),
-          ClientPlaceText(member.address),
+          std::string(MemberRoleName(member.role)),
+          ClientAddressText(member.address),
           member.address.peer_port == 0 ? "-" : std::to_string(member.address.peer_port),
-          state.speaks == 0 ? "-" : std::to_string(state.speaks),
+          state.supported_version == 0 ? "-" : std::to_string(state.supported_version),
           state.decided ? text::CountText(state.behind) : "-",
           MemberStateText(state, leader)};
 }
@@ -41,91 +41,96 @@ std::string FailuresText(std::size_t count, const std::string& kind) {
 
 }  // namespace
 
-std::string BearsText(const client::Roll& roll) {
-  const std::size_t voters = roll.table.CountVoters();
+std::string FaultToleranceText(const client::MembershipView& membership) {
+  const std::size_t voters = membership.table.CountVoters();
   std::vector<NodeId> absent;
-  for (const client::MemberState& state : roll.members) {
-    if (state.member.votes() && !state.counts) {
+  for (const client::MemberState& state : membership.members) {
+    if (state.member.is_voter() && !state.is_active_voter) {
       absent.push_back(state.member.id);
     }
   }
-  const std::string all = std::to_string(voters) + (voters == 1 ? " voter" : " voters");
+  const std::string voters_text = std::to_string(voters) + (voters == 1 ? " voter" : " voters");
   if (absent.empty()) {
-    return all + (voters == 1 ? " tolerates " : " tolerate ") +
-           FailuresText(roll.CountSpare(), " failure");
+    return voters_text + (voters == 1 ? " tolerates " : " tolerate ") +
+           FailuresText(membership.CountTolerableFailures(), " failure");
   }
-  const std::size_t serving = roll.CountServing();
-  return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " + all +
+  const std::size_t serving = membership.CountActiveVoters();
+  return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " +
+         voters_text +
          (serving < QuorumOf(voters)
               ? (serving == 1 ? " is not a majority" : " are not a majority")
-              : " tolerate " + FailuresText(roll.CountSpare(), " further failure"));
+              : " tolerate " +
+                    FailuresText(membership.CountTolerableFailures(), " further failure"));
 }
 
-std::string ChangeLine(const client::Roll& roll) {
-  const std::string waits = roll.waits.empty() ? "" : " waits for " + roll.waits;
-  if (!roll.table.open) {
+std::string MemberChangeLine(const client::MembershipView& membership) {
+  const std::string waits =
+      membership.waiting_for.empty() ? "" : " waits for " + membership.waiting_for;
+  if (!membership.table.change_pending) {
     return waits.empty() ? "" : "the next change of the voters" + waits + "\n";
   }
-  const FormerMember* const leaving = roll.table.Leaving();
-  return "the change of slot " + text::CountText(roll.table.voters_changed) + " is open" +
-         (waits.empty() ? "" : ": it" + waits) +
+  const FormerMember* const leaving = membership.table.LeavingVoter();
+  return "the change of slot " + text::CountText(membership.table.voters_changed_slot) +
+         " is open" + (waits.empty() ? "" : ": it" + waits) +
          (leaving == nullptr
               ? ""
               : "; node " + std::to_string(leaving->member.id) + " must keep running") +
          "\n";
 }
 
-std::string RollText(const client::Roll& roll) {
+std::string MembershipText(const client::MembershipView& membership) {
   std::vector<TableRow> rows = {
       {"node", "role", "address", "peer port", "version", "behind", "state"}};
-  for (const client::MemberState& state : roll.members) {
-    rows.push_back(MemberRow(state, roll.leader));
+  for (const client::MemberState& state : membership.members) {
+    rows.push_back(MemberRow(state, membership.leader));
   }
-  return TableText(rows) + ChangeLine(roll) +
-         (roll.leader == 0 && roll.CountServing() >= QuorumOf(roll.table.CountVoters())
+  return TableText(rows) + MemberChangeLine(membership) +
+         (membership.leader == 0 &&
+                  membership.CountActiveVoters() >= QuorumOf(membership.table.CountVoters())
               ? "no node leads, so the state of the links is not known"
-              : BearsText(roll)) +
+              : FaultToleranceText(membership)) +
          "\n";
 }
 
-text::Json RollJson(const client::Roll& roll) {
+text::Json MembershipJson(const client::MembershipView& membership) {
   text::Json json = {
       {"members", nullptr}, {"open_change", nullptr}, {"waits", nullptr}, {"bears", nullptr}};
-  if (!roll.is_known) {
+  if (!membership.is_known) {
     return json;
   }
   json["members"] = text::Json::array();
-  for (const client::MemberState& state : roll.members) {
-    text::Json one = json::MemberJson(state.member);
-    one["connected"] = state.connected;
-    one["decided"] = state.decided ? text::Json(*state.decided) : text::Json(nullptr);
-    one["behind"] = state.decided ? text::Json(state.behind) : text::Json(nullptr);
-    one["speaks"] = state.speaks == 0 ? text::Json(nullptr) : text::Json(state.speaks);
-    json["members"].push_back(std::move(one));
+  for (const client::MemberState& state : membership.members) {
+    text::Json entry = json::MemberJson(state.member);
+    entry["connected"] = state.connected;
+    entry["decided"] = state.decided ? text::Json(*state.decided) : text::Json(nullptr);
+    entry["behind"] = state.decided ? text::Json(state.behind) : text::Json(nullptr);
+    entry["speaks"] =
+        state.supported_version == 0 ? text::Json(nullptr) : text::Json(state.supported_version);
+    json["members"].push_back(std::move(entry));
   }
-  if (roll.table.open) {
-    json["open_change"] = roll.table.voters_changed;
+  if (membership.table.change_pending) {
+    json["open_change"] = membership.table.voters_changed_slot;
   }
-  if (!roll.waits.empty()) {
-    json["waits"] = roll.waits;
+  if (!membership.waiting_for.empty()) {
+    json["waits"] = membership.waiting_for;
   }
-  json["bears"] = roll.CountSpare();
+  json["bears"] = membership.CountTolerableFailures();
   return json;
 }
 
 std::string DifferenceLines(const std::vector<client::NodeReport>& reports) {
-  std::map<std::string, std::vector<NodeId>> sayers;
+  std::map<std::string, std::vector<NodeId>> nodes_by_message;
   for (const client::NodeReport& node : reports) {
     if (!node.report) {
       continue;
     }
-    for (const std::string& sentence : node.report->differences) {
-      sayers[sentence].push_back(node.node);
+    for (const std::string& message : node.report->differences) {
+      nodes_by_message[message].push_back(node.node);
     }
   }
   std::string lines;
-  for (const auto& [sentence, nodes] : sayers) {
-    lines += text::NodesText(nodes) + ": " + sentence + "\n";
+  for (const auto& [message, nodes] : nodes_by_message) {
+    lines += text::NodesText(nodes) + ": " + message + "\n";
   }
   return lines;
 }
@@ -133,26 +138,26 @@ std::string DifferenceLines(const std::vector<client::NodeReport>& reports) {
 std::string NonMemberLines(const std::vector<client::NodeReport>& others, const Members& table) {
   std::string lines;
   for (const client::NodeReport& node : others) {
-    const FormerMember* const removal = table.RemovalOf(node.node);
-    lines +=
-        "node " + std::to_string(node.node) + " is running, but " +
-        (removal == nullptr ? "is not a member"
-                            : "was removed at slot " + text::CountText(removal->until) +
-                                  (removal == table.Leaving() ? "" : ": it may be switched off")) +
-        "\n";
+    const FormerMember* const removal = table.FindRemoval(node.node);
+    lines += "node " + std::to_string(node.node) + " is running, but " +
+             (removal == nullptr
+                  ? "is not a member"
+                  : "was removed at slot " + text::CountText(removal->end_slot) +
+                        (removal == table.LeavingVoter() ? "" : ": it may be switched off")) +
+             "\n";
   }
   return lines;
 }
 
 std::string MembersRecordText(const MembersRecord& record) {
-  std::string words = "members:";
+  std::string line = "members:";
   const char* separator = " ";
-  for (const Member& member : record.all) {
-    words += separator + ("node " + std::to_string(member.id)) + " (" +
-             std::string(NameOfRole(member.role)) + ") at " + ClientPlaceText(member.address);
+  for (const Member& member : record.entries) {
+    line += separator + ("node " + std::to_string(member.id)) + " (" +
+            std::string(MemberRoleName(member.role)) + ") at " + ClientAddressText(member.address);
     separator = ", ";
   }
-  return words;
+  return line;
 }
 
 }  // namespace cairn::cli

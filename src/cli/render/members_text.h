@@ -5,19 +5,19 @@
 #include <vector>
 
 #include "base/text/json.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn::cli {
 
 /// Returns text such as "3 voters tolerate 1 failure", without a newline. Names absent voters.
-[[nodiscard]] std::string BearsText(const client::Roll& roll);
+[[nodiscard]] std::string FaultToleranceText(const client::MembershipView& membership);
 /// Returns a line on the open membership change or the joining node, or "" if there is neither.
-[[nodiscard]] std::string ChangeLine(const client::Roll& roll);
+[[nodiscard]] std::string MemberChangeLine(const client::MembershipView& membership);
 /// Returns the output of `member list`: a table, the open change and the fault tolerance.
-[[nodiscard]] std::string RollText(const client::Roll& roll);
+[[nodiscard]] std::string MembershipText(const client::MembershipView& membership);
 /// Returns the fields members, open_change, waits and bears; all are null if no node answered. Each
 /// member has the fields of json::MemberJson, plus connected, decided, behind and speaks.
-[[nodiscard]] text::Json RollJson(const client::Roll& roll);
+[[nodiscard]] text::Json MembershipJson(const client::MembershipView& membership);
 
 /// Lists where the nodes' cluster files differ from the member table, one line per difference.
 [[nodiscard]] std::string DifferenceLines(const std::vector<client::NodeReport>& reports);

@@ -132,30 +132,30 @@ std::string LastBackupLine(const std::vector<client::NodeReport>& reports) {
 /// `who` is appended to the request of a client.
 std::string RequestTextWith(const Request& request, const std::string& author,
                             const std::string& who) {
-  const api::OperationRow* row = api::FindOperation(request.op);
+  const api::OperationInfo* row = api::FindOperation(request.op);
   if (request.op == Op::kHidden) {
     return "hidden " + Reader(request.value).Digest().Hex();
   }
   if (request.op == Op::kGenesis) {
     return "genesis";
   }
-  if (NamesSigners(request)) {
+  if (IsIdentifyRequest(request)) {
     return IdentifyText(request);
   }
-  if (const std::optional<ClusterVersion> version = VersionOf(request)) {
+  if (const std::optional<ClusterVersion> version = ParseVersionRequest(request)) {
     return "cluster version " + std::to_string(*version) +
            (author.empty() ? "" : "  (by " + author + ")");
   }
-  if (const std::optional<Revision> to = SkipOf(request)) {
+  if (const std::optional<Revision> to = ParseSkipRequest(request)) {
     return "skip to revision " + std::to_string(*to);
   }
-  if (const std::optional<MembersRecord> record = MembersOf(request)) {
+  if (const std::optional<MembersRecord> record = ParseMembersRequest(request)) {
     return MembersRecordText(*record) + (author.empty() ? "" : "  (by " + author + ")");
   }
-  if (IsOfRetention(request.op)) {
+  if (IsRetentionOp(request.op)) {
     return RetentionRecordText(request) + (author.empty() ? "" : "  (by " + author + ")");
   }
-  if (row != nullptr && !row->of_clients) {
+  if (row != nullptr && !row->is_client_op) {
     return FormText(request);
   }
   if (api::IsTransaction(request.op)) {
@@ -189,7 +189,7 @@ std::string RequestText(const Request& request, const std::string& author) {
 std::string BriefRequest(const Request& request) {
   constexpr std::size_t kBriefBytes = 300;
   const std::string text = RequestTextWith(request, "", "");
-  const bool is_long_record = request.op == Op::kForm || NamesSigners(request);
+  const bool is_long_record = request.op == Op::kForm || IsIdentifyRequest(request);
   const std::string brief = text.substr(0, is_long_record ? text.find(':') : std::string::npos);
   return brief.size() <= kBriefBytes ? brief
                                      : brief.substr(0, brief.rfind(' ', kBriefBytes)) + " …";
@@ -224,7 +224,7 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
                     (status.parts == 0 ? "fetching the index"
                                        : text::CountText(status.parts_here) + " of " +
                                              text::CountText(status.parts) + " parts"));
-  } else if (status.goal > status.decided + api::kNewsBehind) {
+  } else if (status.goal > status.decided + api::kMaxLagSlots) {
     notes.push_back("catching up: " + text::CountText(status.decided) + " of " +
                     text::CountText(status.goal) + " blocks");
   }
@@ -267,7 +267,7 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
       rows.back().back() = "the same error as node " + std::to_string(first->node);
     }
   }
-  std::string text = TableText(rows) + summary.words + "\n" + ChangeLine(summary.roll) +
+  std::string text = TableText(rows) + summary.words + "\n" + MemberChangeLine(summary.roll) +
                      NonMemberLines(others, summary.roll.table);
   if (!summary.version_words.empty()) {
     text += summary.version_words + "\n";
@@ -299,7 +299,7 @@ text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summ
   json["quorum"] = summary.quorum;
   json["cluster_version"] =
       summary.version == 0 ? text::Json(nullptr) : text::Json(summary.version);
-  const std::optional<RetentionPolicy> policy = client::PolicyIn(reports);
+  const std::optional<RetentionPolicy> policy = client::NewestPolicy(reports);
   json.update(json::PolicyJson(policy ? &*policy : nullptr));
   const auto list = [](const std::vector<client::NodeReport>& nodes) {
     text::Json all = text::Json::array();
@@ -309,7 +309,7 @@ text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summ
     return all;
   };
   json["nodes"] = list(reports);
-  json.update(RollJson(summary.roll));
+  json.update(MembershipJson(summary.roll));
   json["others"] = list(others);
   return json;
 }
@@ -318,9 +318,9 @@ text::Json OperationJson(const Asked& asked, const client::OperationResult& resu
                          bool with_value) {
   text::Json json;
   json["op"] = asked.op.empty() ? text::Json(nullptr) : text::Json(asked.op);
-  json["key"] = asked.key ? text::BytesJson(*asked.key) : text::Json(nullptr);
+  json["key"] = asked.key ? text::BytesToJson(*asked.key) : text::Json(nullptr);
   if (with_value) {
-    json["value"] = asked.value ? text::BytesJson(*asked.value) : text::Json(nullptr);
+    json["value"] = asked.value ? text::BytesToJson(*asked.value) : text::Json(nullptr);
   }
   json["ok"] = result.ok();
   json["error"] =

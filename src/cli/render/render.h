@@ -28,11 +28,11 @@ namespace cairn::cli {
 /// that it catches up, that it has lost blocks, that its disk is full, and its own notes.
 [[nodiscard]] std::vector<std::string> NotesOf(const api::StatusReport& report);
 /// A table of the members, a sentence on the situation, the nodes' notes, and warnings. `others`: as in
-/// client::Survey.
+/// client::ClusterReports.
 [[nodiscard]] std::string StatusText(const std::vector<client::NodeReport>& reports,
                                      const Summary& summary,
                                      const std::vector<client::NodeReport>& others = {});
-/// Fields: leader (id or null), quorum, nodes (api/json/status_json.h), those of RollJson, others.
+/// Fields: leader (id or null), quorum, nodes (api/json/status_json.h), those of MembershipJson, others.
 [[nodiscard]] text::Json StatusJson(const std::vector<client::NodeReport>& reports,
                                     const Summary& summary,
                                     const std::vector<client::NodeReport>& others = {});

@@ -12,7 +12,7 @@ namespace cairn::cli {
 namespace {
 
 std::string PolicyLine(const std::vector<client::NodeReport>& reports) {
-  const std::optional<RetentionPolicy> policy = client::PolicyIn(reports);
+  const std::optional<RetentionPolicy> policy = client::NewestPolicy(reports);
   if (!policy) {
     return "";
   }
@@ -40,7 +40,7 @@ struct CheckpointHolders {
     nodes.push_back(node);
     bytes = std::max(bytes, size);
   }
-  [[nodiscard]] std::string AndSize() const {
+  [[nodiscard]] std::string SizeSuffix() const {
     return bytes == 0 ? "" : ", " + text::SizeText(bytes);
   }
 };
@@ -48,7 +48,7 @@ struct CheckpointHolders {
 }  // namespace
 
 std::string PolicyText(const RetentionPolicy& policy) {
-  return "retain " + NameOfPolicy(policy) + (policy.drop_hashes ? " --drop-hashes" : "");
+  return "retain " + FormatRetentionPolicy(policy) + (policy.drop_hashes ? " --drop-hashes" : "");
 }
 
 std::string PeriodText(const RetentionPolicy& policy) {
@@ -63,7 +63,7 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
   std::map<Slot, CheckpointHolders> bases;
   std::map<Slot, CheckpointHolders> pending;
   Slot agreed = 0;
-  std::string waits;
+  std::string waits_for;
   for (const client::NodeReport& node : reports) {
     if (node.report) {
       const api::ReplicaStatus& status = node.report->replica;
@@ -71,7 +71,7 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
       pending[status.pending].Add(node.node, status.pending_bytes);
       agreed = std::max(agreed, status.agreed);
       if (status.role == api::NodeRole::kLeader && status.quorum && status.agreed <= status.base) {
-        waits = status.pruning_waits;
+        waits_for = status.pruning_waits;
       }
     }
   }
@@ -79,35 +79,35 @@ std::string RetentionLines(const std::vector<client::NodeReport>& reports) {
   std::string lines = PolicyLine(reports);
   for (const auto& [slot, holders] : bases) {
     lines += "base: slot " + std::to_string(slot) + " at " + text::NodesText(holders.nodes) +
-             " (the blocks below it are pruned)" + holders.AndSize() + "\n";
+             " (the blocks below it are pruned)" + holders.SizeSuffix() + "\n";
   }
   if (!pending.empty() && pending.rbegin()->first > agreed) {
     const auto& [slot, holders] = *pending.rbegin();
-    lines += "pending checkpoint: slot " + std::to_string(slot) + holders.AndSize() +
-             (waits.empty() ? "" : "; it waits for " + waits) + "\n";
+    lines += "pending checkpoint: slot " + std::to_string(slot) + holders.SizeSuffix() +
+             (waits_for.empty() ? "" : "; it waits for " + waits_for) + "\n";
   }
   return lines;
 }
 
-std::string PrunedText(Slot base, const std::vector<client::Unpruned>& unpruned) {
+std::string PrunedText(Slot base, const std::vector<client::UnprunedNode>& unpruned) {
   std::string lines =
       (unpruned.empty() ? "pruned the blocks below slot "
                         : "the cluster has agreed to prune the blocks below slot ") +
       text::CountText(base) + "\n";
-  for (const auto& [node, why] : unpruned) {
-    lines += "node " + std::to_string(node) + " prunes later: " + why + "\n";
+  for (const auto& [node, reason] : unpruned) {
+    lines += "node " + std::to_string(node) + " prunes later: " + reason + "\n";
   }
   return lines;
 }
 
 std::string RetentionRecordText(const Request& request) {
-  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
+  if (const std::optional<RetentionPolicy> policy = ParseRetainRequest(request)) {
     return PolicyText(*policy);
   }
-  if (const std::optional<CheckpointRecord> record = CheckpointOf(request)) {
-    return record->ordered ? "checkpoint, ordered by `cairn prune`" : "checkpoint";
+  if (const std::optional<CheckpointRecord> record = ParseCheckpointRequest(request)) {
+    return record->forced ? "checkpoint, ordered by `cairn prune`" : "checkpoint";
   }
-  if (const std::optional<PruneRecord> record = PruneOf(request)) {
+  if (const std::optional<PruneRecord> record = ParsePruneRequest(request)) {
     return "prune below slot " + std::to_string(record->slot) + ": " +
            (record->imported ? "imported " : "") + "checkpoint " + record->digest.Hex() +
            " at revision " + std::to_string(record->revision);

@@ -18,7 +18,7 @@ namespace cairn::cli {
 [[nodiscard]] std::string RetentionLines(const std::vector<client::NodeReport>& reports);
 
 /// Returns the result of `cairn prune`, with a line for each node that has not pruned yet.
-[[nodiscard]] std::string PrunedText(Slot base, const std::vector<client::Unpruned>& unpruned);
+[[nodiscard]] std::string PrunedText(Slot base, const std::vector<client::UnprunedNode>& unpruned);
 
 /// Formats a request of base/common/retention.h for `cairn chain`.
 [[nodiscard]] std::string RetentionRecordText(const Request& request);

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text/text.h"
-#include "client/obstacle.h"
+#include "client/catch_up_blocker.h"
 
 namespace cairn::cli {
 namespace {
@@ -14,7 +14,7 @@ namespace {
 using api::ReplicaStatus;
 
 const ReplicaStatus* Find(const std::vector<client::NodeReport>& reports, NodeId node) {
-  const api::StatusReport* const report = client::ReportOf(reports, node);
+  const api::StatusReport* const report = client::FindReport(reports, node);
   return report == nullptr ? nullptr : &report->replica;
 }
 
@@ -53,9 +53,9 @@ NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
 /// Which voters answer, and which do not.
 struct Attendance {
   Attendance(const std::vector<client::NodeReport>& reports, const Members& table)
-      : total(table.CountVoters()), all_vote(total == table.all.size()) {
-    for (const Member& member : table.all) {
-      if (!member.votes()) {
+      : total(table.CountVoters()), all_vote(total == table.entries.size()) {
+    for (const Member& member : table.entries) {
+      if (!member.is_voter()) {
         continue;
       }
       const ReplicaStatus* const found = Find(reports, member.id);
@@ -140,8 +140,8 @@ std::vector<NodeId> NotHeeded(const std::vector<client::NodeReport>& reports) {
 /// The members that count in no quorum.
 std::string WithoutVoteText(const std::vector<client::NodeReport>& reports, const Members& table) {
   std::string words;
-  for (const Member& member : table.all) {
-    if (!member.votes()) {
+  for (const Member& member : table.entries) {
+    if (!member.is_voter()) {
       words += "; node " + std::to_string(member.id) +
                (member.role == MemberRole::kJoining ? " is joining" : " is a learner") +
                (Find(reports, member.id) == nullptr && !IsStarting(reports, member.id)
@@ -260,8 +260,8 @@ void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* su
 /// Reports a member that has lost its directory and tries to form a cluster of other nodes than the founders.
 /// It has another genesis block, so it never rejoins by itself.
 void CompareFounders(const std::vector<client::NodeReport>& reports, Summary* summary) {
-  for (const Member& member : summary->roll.table.all) {
-    const std::string why = client::WhyCannotRejoin(reports, summary->roll, member.id);
+  for (const Member& member : summary->roll.table.entries) {
+    const std::string why = client::FindRejoinBlocker(reports, summary->roll, member.id);
     if (why.empty()) {
       continue;
     }
@@ -358,7 +358,7 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
 
 Summary Summarize(const std::vector<client::NodeReport>& reports) {
   Summary summary;
-  summary.roll = client::TakeRoll(reports);
+  summary.roll = client::BuildMembershipView(reports);
   summary.leader = LeaderOf(reports);
   summary.quorum = summary.leader != 0;
   summary.words = Sentence(reports, summary.roll.table, summary.leader);

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn::cli {
 
 struct Summary {
-  client::Roll roll;
+  client::MembershipView roll;
   NodeId leader = 0;    ///< 0: none.
   bool quorum = false;  ///< There is a leader with a majority.
   std::string words;    ///< The situation, as a sentence for a person.

@@ -31,8 +31,8 @@ struct OperationText {
            (put.keep_value ? " as it is" : " = " + text::Quote(put.value));
   }
   std::string operator()(const TxnDelete& del) const { return "del " + SpanText(del.keys); }
-  std::string operator()(const api::Transaction& within) const {
-    return "(" + TransactionText(within) + ")";
+  std::string operator()(const api::Transaction& nested) const {
+    return "(" + TransactionText(nested) + ")";
   }
 };
 
@@ -44,18 +44,18 @@ std::string BranchText(const std::vector<api::TxnOperation>& operations) {
   return text.empty() ? "nothing" : text;
 }
 
-using VisitPart = std::function<void(const api::TxnOperation&, const api::TxnPart&)>;
+using TxnPartVisitor = std::function<void(const api::TxnOperation&, const api::TxnPart&)>;
 
-void VisitBranch(const api::Transaction& transaction, bool held,
+void VisitBranch(const api::Transaction& transaction, bool succeeded,
                  const std::vector<api::TxnPart>& parts, std::size_t* next,
-                 const VisitPart& visit) {
-  for (const api::TxnOperation& operation : held ? transaction.then : transaction.otherwise) {
+                 const TxnPartVisitor& visit) {
+  for (const api::TxnOperation& operation : succeeded ? transaction.then : transaction.otherwise) {
     if (*next == parts.size()) {
       return;
     }
     const api::TxnPart& part = parts[(*next)++];
-    if (const auto* const within = std::get_if<api::Transaction>(&operation)) {
-      VisitBranch(*within, part.count != 0, parts, next, visit);
+    if (const auto* const nested = std::get_if<api::Transaction>(&operation)) {
+      VisitBranch(*nested, part.count != 0, parts, next, visit);
     } else {
       visit(operation, part);
     }
@@ -65,19 +65,19 @@ void VisitBranch(const api::Transaction& transaction, bool held,
 }  // namespace
 
 void VisitParts(const api::Transaction& transaction, const api::TxnResult& result,
-                const VisitPart& visit) {
+                const TxnPartVisitor& visit) {
   std::size_t next = 0;
   VisitBranch(transaction, result.succeeded, result.parts, &next, visit);
 }
 
-bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part) {
+bool IsTruncated(const api::TxnOperation& operation, const api::TxnPart& part) {
   const auto* const get = std::get_if<TxnGet>(&operation);
-  const bool has_its_limit = get != nullptr && get->limit != 0 &&
+  const bool reached_limit = get != nullptr && get->limit != 0 &&
                              get->limit == (get->count_only ? part.count : part.entries.size());
-  return part.more && !has_its_limit;
+  return part.more && !reached_limit;
 }
 
-std::string CutText(const api::TxnOperation& operation) {
+std::string TruncationText(const api::TxnOperation& operation) {
   return "the result of " + std::visit(OperationText{}, operation) +
          " is not complete, because a transaction reads at most 4,096 keys and 8 MiB of values, "
          "and returns at most 256 KiB; `cairn get --at REVISION` reads everything";
@@ -86,7 +86,7 @@ std::string CutText(const api::TxnOperation& operation) {
 std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part) {
   const auto* const get = std::get_if<TxnGet>(&operation);
   if (get != nullptr && get->count_only) {
-    return (IsCut(operation, part) ? "more than " : "") + std::to_string(part.count) + "\n";
+    return (IsTruncated(operation, part) ? "more than " : "") + std::to_string(part.count) + "\n";
   }
   std::string text;
   for (const api::Entry& entry : part.entries) {
@@ -95,7 +95,7 @@ std::string PartText(const api::TxnOperation& operation, const api::TxnPart& par
   return text;
 }
 
-std::string CurrentText(const std::string& key, const api::TxnPart& found) {
+std::string CurrentValueText(const std::string& key, const api::TxnPart& found) {
   if (found.entries.empty()) {
     return "there is no key " + text::Quote(key);
   }

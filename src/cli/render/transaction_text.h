@@ -15,11 +15,11 @@ void VisitParts(
 /// Formats the result of one operation: one line per entry, or a count.
 [[nodiscard]] std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part);
 /// Returns true if a size limit has truncated the result. TruncationText explains that to the user.
-[[nodiscard]] bool IsCut(const api::TxnOperation& operation, const api::TxnPart& part);
-[[nodiscard]] std::string CutText(const api::TxnOperation& operation);
+[[nodiscard]] bool IsTruncated(const api::TxnOperation& operation, const api::TxnPart& part);
+[[nodiscard]] std::string TruncationText(const api::TxnOperation& operation);
 
 /// Describes a key's current revision and value after a failed condition. `found` is a get of it.
-[[nodiscard]] std::string CurrentText(const std::string& key, const api::TxnPart& found);
+[[nodiscard]] std::string CurrentValueText(const std::string& key, const api::TxnPart& found);
 
 /// Returns one line, such as: if value("a") = "1" then put "a" = "2" else get "a".
 [[nodiscard]] std::string TransactionText(const api::Transaction& transaction);

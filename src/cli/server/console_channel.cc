@@ -16,34 +16,34 @@ ConsoleChannel::ConsoleChannel() : fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC))
 
 ConsoleChannel::~ConsoleChannel() { ::close(fd_); }
 
-Page ConsoleChannel::Ask(const std::string& line) { return Exchange({line, false}); }
+ConsolePage ConsoleChannel::Send(const std::string& line) { return Exchange({line, false}); }
 
-Page ConsoleChannel::Next() { return Exchange({{}, true}); }
+ConsolePage ConsoleChannel::Next() { return Exchange({{}, true}); }
 
-Page ConsoleChannel::Exchange(Question question) {
+ConsolePage ConsoleChannel::Exchange(ConsoleRequest request) {
   std::unique_lock lock(mutex_);
-  question_ = std::move(question);
+  request_ = std::move(request);
   const std::uint64_t one = 1;
   CAIRN_CHECK(::write(fd_, &one, sizeof one) == sizeof one, "the loop can be woken");
-  answered_.wait(lock, [&] { return page_.has_value(); });
+  replied_.wait(lock, [&] { return page_.has_value(); });
   return *std::exchange(page_, std::nullopt);
 }
 
-std::optional<ConsoleChannel::Question> ConsoleChannel::Take() {
+std::optional<ConsoleChannel::ConsoleRequest> ConsoleChannel::TakeRequest() {
   std::uint64_t count = 0;
   if (::read(fd_, &count, sizeof count) != sizeof count) {
     return std::nullopt;
   }
   const std::lock_guard lock(mutex_);
-  return std::exchange(question_, std::nullopt);
+  return std::exchange(request_, std::nullopt);
 }
 
-void ConsoleChannel::Answer(Page page) {
+void ConsoleChannel::Reply(ConsolePage page) {
   {
     const std::lock_guard lock(mutex_);
     page_ = std::move(page);
   }
-  answered_.notify_one();
+  replied_.notify_one();
 }
 
 }  // namespace cairn::cli

@@ -11,10 +11,10 @@
 namespace cairn::cli {
 
 /// One part of a reply.
-struct Page {
+struct ConsolePage {
   std::string text;
-  bool more = false;   ///< Another page follows.
-  bool leave = false;  ///< The console and the node must exit.
+  bool more = false;  ///< Another page follows.
+  bool quit = false;  ///< The console and the node must exit.
 };
 
 class ConsoleChannel {
@@ -26,29 +26,29 @@ class ConsoleChannel {
 
   // Called by the console thread.
   /// Sends a line and blocks until the first page of the reply arrives.
-  Page Ask(const std::string& line);
+  ConsolePage Send(const std::string& line);
   /// Returns the next page of the same reply. Requires: the last page had `more`.
-  Page Next();
+  ConsolePage Next();
 
   // Called by the event loop.
   /// Returns a descriptor that is readable while a request is pending.
   [[nodiscard]] int fd() const { return fd_; }
-  struct Question {
+  struct ConsoleRequest {
     std::string line;
     bool next = false;  ///< Asks for the next page of the last reply; `line` is empty.
   };
   /// Returns the pending request, if any. The console thread blocks until Reply is called.
-  std::optional<Question> Take();
-  void Answer(Page page);
+  std::optional<ConsoleRequest> TakeRequest();
+  void Reply(ConsolePage page);
 
  private:
-  Page Exchange(Question question);
+  ConsolePage Exchange(ConsoleRequest request);
 
   int fd_;
   std::mutex mutex_;
-  std::condition_variable answered_;
-  std::optional<Question> question_;
-  std::optional<Page> page_;
+  std::condition_variable replied_;
+  std::optional<ConsoleRequest> request_;
+  std::optional<ConsolePage> page_;
 };
 
 }  // namespace cairn::cli

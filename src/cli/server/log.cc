@@ -26,7 +26,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/render/colours.h"
-#include "cli/server/patient_writer.h"
+#include "cli/server/async_writer.h"
 
 namespace cairn::cli {
 namespace {
@@ -40,7 +40,7 @@ struct LogState {
 };
 
 /// Formats each message as one JSON object per line (see LogStyle::json), omitting unknown fields.
-/// A message's `source.line` must hold system::LogPeer::current() of the thread that logged it.
+/// A message's `source.line` must hold system::ScopedLogPeers::current() of the thread that logged it.
 class JsonFormatter final : public spdlog::formatter {
  public:
   /// `state` is not owned.
@@ -57,7 +57,7 @@ class JsonFormatter final : public spdlog::formatter {
 };
 
 /// Returns text such as "2024-05-01T12:00:00.000123Z".
-std::string TimeOf(const spdlog::details::log_msg& message) {
+std::string Rfc3339Time(const spdlog::details::log_msg& message) {
   const auto micros =
       std::chrono::duration_cast<std::chrono::microseconds>(message.time.time_since_epoch());
   std::string time = text::TimeText(static_cast<Micros>(micros.count()));
@@ -66,12 +66,12 @@ std::string TimeOf(const spdlog::details::log_msg& message) {
 }
 
 void JsonFormatter::format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) {
-  const std::string_view words(message.payload.data(), message.payload.size());
+  const std::string_view payload(message.payload.data(), message.payload.size());
   const auto level = spdlog::level::to_string_view(message.level);
-  text::Json json{{"time", TimeOf(message)},
+  text::Json json{{"time", Rfc3339Time(message)},
                   {"level", std::string_view(level.data(), level.size())},
                   {"node", node_},
-                  {"message", words}};
+                  {"message", payload}};
   if (state_->round != 0) {
     json["ballot"] = std::to_string(state_->round) + "." + std::to_string(state_->ballot_node);
     json["slot"] = state_->slot.load();
@@ -90,92 +90,93 @@ void JsonFormatter::format(const spdlog::details::log_msg& message, spdlog::memo
 using system::Emphasis;
 
 constexpr std::size_t kTimeBytes = std::string_view("2024-05-01T12:00:00.000Z ").size();
-constexpr const char* kPattern = "%Y-%m-%dT%H:%M:%S.%eZ %n %^%l%$ %v";
+constexpr const char* kLogPattern = "%Y-%m-%dT%H:%M:%S.%eZ %n %^%l%$ %v";
 
-std::atomic<terminal::LineEditor*> beside = nullptr;
+std::atomic<terminal::LineEditor*> log_editor = nullptr;
 
-LogState state;
+LogState log_state;
 
-std::mutex drawn_mutex;
-std::string drawn;
+std::mutex last_drawn_mutex;
+std::string last_drawn_line;
 
 // The web page uses the recent lines to show how a node recovered.
-constexpr std::size_t kMostRecent = 200;
+constexpr std::size_t kMaxRecentLines = 200;
 std::mutex recent_mutex;
-std::list<door::LogLine> recent;
+std::list<ports::LogLine> recent_lines;
 
-void Remember(const spdlog::details::log_msg& message) {
+void AddRecentLine(const spdlog::details::log_msg& message) {
   using std::chrono::duration_cast;
   const auto time = duration_cast<std::chrono::microseconds>(message.time.time_since_epoch());
   const auto level = spdlog::level::to_string_view(message.level);
   const std::lock_guard<std::mutex> lock(recent_mutex);
-  recent.push_back({.number = recent.empty() ? 1 : recent.back().number + 1,
-                    .time = static_cast<Micros>(time.count()),
-                    .level = {level.data(), level.size()},
-                    .text = {message.payload.data(), message.payload.size()}});
-  if (recent.size() > kMostRecent) {
-    recent.pop_front();
+  recent_lines.push_back({.number = recent_lines.empty() ? 1 : recent_lines.back().number + 1,
+                          .time = static_cast<Micros>(time.count()),
+                          .level = {level.data(), level.size()},
+                          .text = {message.payload.data(), message.payload.size()}});
+  if (recent_lines.size() > kMaxRecentLines) {
+    recent_lines.pop_front();
   }
 }
 
 using StandardError = spdlog::sinks::ansicolor_stderr_sink<spdlog::details::console_mutex>;
 
-class Sink : public StandardError {
+class ServerLogSink : public StandardError {
  public:
-  Sink(NodeId id, const LogStyle& style)
+  ServerLogSink(NodeId id, const LogStyle& style)
       : StandardError(spdlog::color_mode::automatic),
-        emphasizes_(!style.json && (style.always_emphasizes || should_color())),
-        filters_(!style.always_emphasizes),
+        emphasizes_(!style.json && (style.force_emphasis || should_color())),
+        filters_(!style.force_emphasis),
         is_brief_(!style.json && !style.verbose && ::isatty(STDERR_FILENO) == 1) {
     set_color(spdlog::level::trace, ColourOf(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
-      patient_ = new PatientWriter;  // Never freed, because its thread runs until exit.
+      writer_ = new AsyncWriter;  // Never freed, because its thread runs until exit.
     }
   }
 
   void log(const spdlog::details::log_msg& logged) override {
     // Another thread may format the line, so pass the peers in a field that is otherwise unused.
     spdlog::details::log_msg message = logged;
-    message.source.line = static_cast<int>(system::LogPeer::current());
-    const Emphasis emphasis =
-        message.level == spdlog::level::info ? system::LogEmphasis::current() : Emphasis::kNone;
+    message.source.line = static_cast<int>(system::ScopedLogPeers::current());
+    const Emphasis emphasis = message.level == spdlog::level::info
+                                  ? system::ScopedLogEmphasis::current()
+                                  : Emphasis::kNone;
     if (message.level != spdlog::level::trace && IsShown(emphasis, /*is_brief=*/false)) {
-      Remember(message);
+      AddRecentLine(message);
     }
     if (filters_ && !IsShown(emphasis, is_brief_)) {
       return;
     }
-    if (patient_ == nullptr) {
+    if (writer_ == nullptr) {
       Write(message, emphasis);
       return;
     }
     const auto write = [this, emphasis,
-                        kept = spdlog::details::log_msg_buffer(message)](std::uint64_t lost) {
-      if (lost > 0) {
-        const std::string words =
-            std::to_string(lost) + " lines are missing here: the log was not read fast enough";
-        Write({kept.logger_name, spdlog::level::warn, words}, Emphasis::kNone);
+                        copy = spdlog::details::log_msg_buffer(message)](std::uint64_t dropped) {
+      if (dropped > 0) {
+        const std::string notice =
+            std::to_string(dropped) + " lines are missing here: the log was not read fast enough";
+        Write({copy.logger_name, spdlog::level::warn, notice}, Emphasis::kNone);
       }
-      Write(kept, emphasis);
+      Write(copy, emphasis);
     };
-    patient_->Write(write, message.level != spdlog::level::trace);
+    writer_->Write(write, message.level != spdlog::level::trace);
   }
 
  private:
   void Write(const spdlog::details::log_msg& message, Emphasis emphasis) {
     spdlog::details::log_msg shown = message;
     const std::string_view text(message.payload.data(), message.payload.size());
-    std::string styled(emphasizes_ ? EscapeOf(emphasis) : "");
+    std::string styled(emphasizes_ ? EmphasisEscape(emphasis) : "");
     if (!styled.empty()) {
       shown.payload = styled.append(text).append(kNoColour);
     }
     const auto write = [&] { StandardError::log(shown); };
-    if (terminal::LineEditor* editor = beside.load()) {
-      editor->Beside(write);
+    if (terminal::LineEditor* editor = log_editor.load()) {
+      editor->PrintAbovePrompt(write);
       if (message.level != spdlog::level::trace) {
-        const std::lock_guard<std::mutex> lock(drawn_mutex);
-        drawn.assign(message.payload.data(), message.payload.size());
+        const std::lock_guard<std::mutex> lock(last_drawn_mutex);
+        last_drawn_line.assign(message.payload.data(), message.payload.size());
       }
     } else {
       write();
@@ -185,7 +186,7 @@ class Sink : public StandardError {
   const bool emphasizes_;
   const bool filters_;  // If false, the log's reader filters the lines.
   const bool is_brief_;
-  PatientWriter* patient_ = nullptr;  // Null if the log is a file, which never stalls.
+  AsyncWriter* writer_ = nullptr;  // Null if the log is a file, which never stalls.
 };
 
 /// Returns the path of the descriptor's file, or "" if it is not a regular file or was unlinked.
@@ -201,7 +202,7 @@ std::string PathOf(int fd) {
 
 /// Redirects `fd` to append to `path`, creating the file if necessary. Returns false and sets errno
 /// on failure.
-bool OpenAgain(int fd, const std::string& path) {
+bool ReopenFile(int fd, const std::string& path) {
   struct stat before{};
   const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
@@ -217,19 +218,19 @@ bool OpenAgain(int fd, const std::string& path) {
 
 }  // namespace
 
-void BeginLog(NodeId id, const LogStyle& style) {
+void InitLog(NodeId id, const LogStyle& style) {
   auto logger = std::make_shared<spdlog::logger>("node " + std::to_string(id),
-                                                 std::make_shared<Sink>(id, style));
+                                                 std::make_shared<ServerLogSink>(id, style));
   if (style.json) {
-    logger->set_formatter(std::make_unique<JsonFormatter>(id, &state));
+    logger->set_formatter(std::make_unique<JsonFormatter>(id, &log_state));
   } else {
-    logger->set_pattern(kPattern, spdlog::pattern_time_type::utc);
+    logger->set_pattern(kLogPattern, spdlog::pattern_time_type::utc);
   }
   logger->set_level(spdlog::level::from_str(style.level));
   spdlog::set_default_logger(std::move(logger));
 }
 
-std::string_view EscapeOf(Emphasis emphasis) {
+std::string_view EmphasisEscape(Emphasis emphasis) {
   return emphasis == Emphasis::kBold      ? "\033[1m"
          : emphasis == Emphasis::kDim     ? "\033[2m"
          : emphasis == Emphasis::kSummary ? "\033[22m"  // normal intensity
@@ -242,7 +243,7 @@ bool IsShown(Emphasis emphasis, bool is_brief) {
 
 Emphasis TakeEmphasis(std::string* line) {
   for (const Emphasis emphasis : {Emphasis::kBold, Emphasis::kDim, Emphasis::kSummary}) {
-    const std::string_view escape = EscapeOf(emphasis);
+    const std::string_view escape = EmphasisEscape(emphasis);
     if (const std::size_t at = line->find(escape);
         at != std::string::npos && line->ends_with(kNoColour)) {
       line->erase(line->size() - kNoColour.size()).erase(at, escape.size());
@@ -261,11 +262,11 @@ NodeId NodeOfLogLine(std::string_view line) {
   return id >= '1' && id <= '9' ? static_cast<NodeId>(id - '0') : 0;
 }
 
-void NoteState(const api::ReplicaStatus& status) {
-  state.round = status.ballot.round;
-  state.ballot_node = status.ballot.node;
-  state.slot = status.decided;
-  state.leader = status.leader;
+void SetLogState(const api::ReplicaStatus& status) {
+  log_state.round = status.ballot.round;
+  log_state.ballot_node = status.ballot.node;
+  log_state.slot = status.decided;
+  log_state.leader = status.leader;
 }
 
 void LogTrace(const api::TraceEvent& event) {
@@ -275,22 +276,22 @@ void LogTrace(const api::TraceEvent& event) {
                                     api::Describe(event));
 }
 
-void DrawLogBeside(terminal::LineEditor* editor) {
+void AttachLogEditor(terminal::LineEditor* editor) {
   // If only the console is on the terminal, the log does not draw there.
   if (editor->interactive() && ::isatty(STDERR_FILENO) == 1) {
-    beside = editor;
+    log_editor = editor;
   }
 }
 
-std::string TakeDrawn() {
-  const std::lock_guard<std::mutex> lock(drawn_mutex);
-  return std::exchange(drawn, {});
+std::string TakeLastDrawnLine() {
+  const std::lock_guard<std::mutex> lock(last_drawn_mutex);
+  return std::exchange(last_drawn_line, {});
 }
 
-std::vector<door::LogLine> RecentLog(std::uint64_t after) {
+std::vector<ports::LogLine> RecentLog(std::uint64_t after) {
   const std::lock_guard<std::mutex> lock(recent_mutex);
-  const auto first = std::ranges::upper_bound(recent, after, {}, &door::LogLine::number);
-  return {first, recent.end()};
+  const auto first = std::ranges::upper_bound(recent_lines, after, {}, &ports::LogLine::number);
+  return {first, recent_lines.end()};
 }
 
 LogFiles::LogFiles()
@@ -311,7 +312,7 @@ void LogFiles::Reopen() const {
     if (log) {
       spdlog::info("SIGHUP: reopening the log, which continues in {}", file.path);
     }
-    if (!OpenAgain(file.fd, file.path)) {
+    if (!ReopenFile(file.fd, file.path)) {
       spdlog::error(
           "SIGHUP: could not reopen {}: {}. The old file stays open. Check that this user may "
           "write there",

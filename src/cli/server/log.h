@@ -12,7 +12,7 @@
 #include "base/common/types.h"
 #include "base/system/log_context.h"
 #include "cli/terminal/line_editor.h"
-#include "node/door/http/node_facts.h"
+#include "node/ports/http/http_config.h"
 
 namespace cairn::cli {
 
@@ -24,31 +24,31 @@ struct LogStyle {
   std::string level = "trace";  ///< The minimum level: "trace", "info", "warning" or "error".
   bool verbose = false;         ///< Shows dim lines on a terminal, too.
   /// Writes all lines with their emphasis, even to a pipe. The reader must call TakeEmphasis.
-  bool always_emphasizes = false;
+  bool force_emphasis = false;
 };
 
 /// Makes this node's log spdlog's default logger.
-void BeginLog(NodeId id, const LogStyle& style = {});
+void InitLog(NodeId id, const LogStyle& style = {});
 /// Removes the escape sequences of a line's emphasis, and returns that emphasis.
 system::Emphasis TakeEmphasis(std::string* line);
 /// Returns the escape sequence that starts the emphasis, or "" for kNone.
-[[nodiscard]] std::string_view EscapeOf(system::Emphasis emphasis);
+[[nodiscard]] std::string_view EmphasisEscape(system::Emphasis emphasis);
 /// Returns whether a line with this emphasis appears in a brief or a complete log, respectively.
 [[nodiscard]] bool IsShown(system::Emphasis emphasis, bool is_brief);
 /// Returns the node whose label, such as "node 3", starts the line or follows its time; else 0.
 [[nodiscard]] NodeId NodeOfLogLine(std::string_view line);
 /// Sets the ballot, slot and leader that later JSON lines report.
-void NoteState(const api::ReplicaStatus& status);
+void SetLogState(const api::ReplicaStatus& status);
 /// Logs a trace event with the event's own timestamp.
 void LogTrace(const api::TraceEvent& event);
 /// Draws log lines above the editor's prompt if both use a terminal. `editor` must never be freed.
-void DrawLogBeside(terminal::LineEditor* editor);
+void AttachLogEditor(terminal::LineEditor* editor);
 /// Returns the last line drawn above the prompt since the previous call, without time and level, or
 /// "" if there was none. Ignores trace lines.
-[[nodiscard]] std::string TakeDrawn();
+[[nodiscard]] std::string TakeLastDrawnLine();
 
 /// Returns the recent log lines with numbers above `after`, for the web page. Thread-safe.
-[[nodiscard]] std::vector<door::LogLine> RecentLog(std::uint64_t after);
+[[nodiscard]] std::vector<ports::LogLine> RecentLog(std::uint64_t after);
 
 /// Reopens standard output and standard error after log rotation, if they are files.
 class LogFiles {

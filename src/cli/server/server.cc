@@ -48,7 +48,7 @@ namespace {
 /// Signals to the restarted process that an injected fault has wiped the data directory.
 constexpr char kWipedVariable[] = "CAIRN_WIPED";
 
-int Complain(const Status& status) {
+int PrintServerError(const Status& status) {
   std::cerr << "cairn: " << status.message() << std::endl;
   return ExitCode(status.code());
 }
@@ -80,11 +80,11 @@ class Signals {
     signalfd_siginfo info{};
     while (::read(fd_, &info, sizeof info) == sizeof info) {
       const auto number = static_cast<int>(info.ssi_signo);
-      const std::string who = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
-                                                : fmt::format("process {}", info.ssi_pid);
+      const std::string sender = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
+                                                   : fmt::format("process {}", info.ssi_pid);
       const std::string name = system::SignalName(number).value_or("");
       if (number == SIGTERM || number == SIGINT) {
-        spdlog::info("{} came from {}", name, who);
+        spdlog::info("{} came from {}", name, sender);
         return true;
       }
       if (number == SIGHUP) {
@@ -95,7 +95,7 @@ class Signals {
       spdlog::warn(
           "signal {}{} came from {} and is ignored: this node keeps running (SIGTERM stops it; "
           "SIGHUP reloads keys and clients, and reopens the log)",
-          number, name.empty() ? "" : fmt::format(" ({})", name), who);
+          number, name.empty() ? "" : fmt::format(" ({})", name), sender);
     }
     return false;
   }
@@ -111,45 +111,45 @@ class Signals {
 /// Shows a progress bar after the first second, or logs every five seconds if there is no terminal.
 class ProgressBar {
  public:
-  void Show(Slot done, Slot all) {
+  void Show(Slot done, Slot total) {
     const Micros now = system::MonotonicNow();
     if (::isatty(STDERR_FILENO) == 0) {
-      if (now - logged_ >= 5 * kSecond) {
-        logged_ = now;
-        spdlog::info("verifying the chain: {} of {} blocks", done, all);
+      if (now - logged_at_ >= 5 * kSecond) {
+        logged_at_ = now;
+        spdlog::info("verifying the chain: {} of {} blocks", done, total);
       }
       return;
     }
-    if (now - began_ < 1'000'000 || now - shown_ < 100'000) {
+    if (now - start_time_ < 1'000'000 || now - shown_at_ < 100'000) {
       return;
     }
-    shown_ = now;
-    const auto width = static_cast<int>(40 * done / all);
+    shown_at_ = now;
+    const auto width = static_cast<int>(40 * done / total);
     std::fprintf(stderr, "\rverifying the chain [%.*s%*s] %llu of %llu blocks", width,
                  "########################################", 40 - width, "",
-                 static_cast<unsigned long long>(done), static_cast<unsigned long long>(all));
+                 static_cast<unsigned long long>(done), static_cast<unsigned long long>(total));
   }
   ~ProgressBar() {
-    if (shown_ != 0) {
+    if (shown_at_ != 0) {
       std::fprintf(stderr, "\n");
     }
   }
 
  private:
-  Micros began_ = system::MonotonicNow();
-  Micros shown_ = 0;
-  Micros logged_ = began_;
+  Micros start_time_ = system::MonotonicNow();
+  Micros shown_at_ = 0;
+  Micros logged_at_ = start_time_;
 };
 
 /// Starts the console thread. It is detached, because it may block on its terminal forever.
 void StartConsole(ConsoleChannel* channel, NodeId id) {
   // Never freed, because the log draws through the editor until the process exits.
-  auto* const editor =
-      new terminal::LineEditor("server " + std::to_string(id) + "> ", Console::CommandNames());
-  DrawLogBeside(editor);
+  auto* const editor = new terminal::LineEditor("server " + std::to_string(id) + "> ",
+                                                ServerConsole::CommandNames());
+  AttachLogEditor(editor);
   std::thread([channel, id, editor] {
     while (const auto line = editor->Next()) {
-      Page page = channel->Ask(*line);
+      ConsolePage page = channel->Send(*line);
       std::cout << page.text << std::flush;
       while (page.more) {
         page = channel->Next();
@@ -168,35 +168,36 @@ void StartConsole(ConsoleChannel* channel, NodeId id) {
 }
 
 /// Handles the console's pending request, if any. Returns true if the command was to quit.
-bool AnswerConsole(ConsoleChannel* channel, Console* console) {
-  const auto question = channel->Take();
-  if (!question) {
+bool HandleConsoleRequest(ConsoleChannel* channel, ServerConsole* console) {
+  const auto request = channel->TakeRequest();
+  if (!request) {
     return false;
   }
-  (void)TakeDrawn();
-  Page page = question->next ? console->NextPage() : console->Execute(question->line);
-  if (page.text == TakeDrawn() + "\n") {
+  (void)TakeLastDrawnLine();
+  ConsolePage page = request->next ? console->NextPage() : console->Execute(request->line);
+  if (page.text == TakeLastDrawnLine() + "\n") {
     page.text.clear();  // The log has just printed this on the same terminal.
   }
-  const bool leave = page.leave;
-  if (!leave) {
-    channel->Answer(std::move(page));
+  const bool quit = page.quit;
+  if (!quit) {
+    channel->Reply(std::move(page));
   }
-  return leave;
+  return quit;
 }
 
 /// Handles signals on its own thread while the node starts. Exiting at once is safe, because
 /// startup tolerates kill -9 at any point. Also pings the watchdog: startup may salvage a ledger or
 /// wait for other nodes, so no time limit would be right.
-class SignalsDuringStart {
+class StartupSignalHandler {
  public:
-  SignalsDuringStart(Signals& signals, ServiceManager* manager) : over_(::eventfd(0, EFD_CLOEXEC)) {
-    CAIRN_CHECK(over_ >= 0, "a start has descriptors to spare");
+  StartupSignalHandler(Signals& signals, ServiceManager* manager)
+      : done_fd_(::eventfd(0, EFD_CLOEXEC)) {
+    CAIRN_CHECK(done_fd_ >= 0, "a start has descriptors to spare");
     thread_ = std::thread([this, &signals, manager] {
-      std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {over_, POLLIN, 0}}};
-      while (::poll(items.data(), items.size(), manager->patience_ms()) < 0 ||
+      std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {done_fd_, POLLIN, 0}}};
+      while (::poll(items.data(), items.size(), manager->poll_timeout_ms()) < 0 ||
              items[1].revents == 0) {
-        manager->Alive();
+        manager->PingWatchdog();
         if (signals.TakeStop()) {
           spdlog::info("stops cleanly, before its start-up finished");
           ::_exit(0);
@@ -204,27 +205,27 @@ class SignalsDuringStart {
       }
     });
   }
-  ~SignalsDuringStart() {
-    CAIRN_CHECK(::eventfd_write(over_, 1) == 0, "the event is open");
+  ~StartupSignalHandler() {
+    CAIRN_CHECK(::eventfd_write(done_fd_, 1) == 0, "the event is open");
     thread_.join();
-    ::close(over_);
+    ::close(done_fd_);
   }
-  SignalsDuringStart(const SignalsDuringStart&) = delete;
-  SignalsDuringStart& operator=(const SignalsDuringStart&) = delete;
+  StartupSignalHandler(const StartupSignalHandler&) = delete;
+  StartupSignalHandler& operator=(const StartupSignalHandler&) = delete;
 
  private:
-  int over_;
+  int done_fd_;
   std::thread thread_;
 };
 
 /// Returns the port of the web page of `cairn dev`, or 0 if that did not start this process.
 std::uint16_t DevPort() {
-  const char* const port = std::getenv(kDevPort);
+  const char* const port = std::getenv(kDevPortVariable);
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
 }
 
 std::optional<std::vector<std::uint16_t>> CrashTestPorts() {
-  const char* const variable = std::getenv(kCrashTestNode);
+  const char* const variable = std::getenv(kCrashTestNodeVariable);
   if (variable == nullptr) {
     return std::nullopt;
   }
@@ -233,31 +234,31 @@ std::optional<std::vector<std::uint16_t>> CrashTestPorts() {
 }
 
 std::string DevListen() {
-  const char* const address = std::getenv(kDevListen);
+  const char* const address = std::getenv(kDevListenVariable);
   return address == nullptr || DevPort() == 0 ? "" : address;
 }
 
 /// Loads the cluster file, and applies the node's --key and --listen.
-Result<config::Cluster> ClusterToServe(const ServerCommand& command) {
-  const auto file = config::FindClusterFile(command.config);
+Result<config::Cluster> LoadServerCluster(const ServerArgs& args) {
+  const auto file = config::FindClusterFile(args.config);
   CAIRN_RETURN_IF_ERROR(file.status());
   auto cluster = config::LoadCluster(file.value());
   CAIRN_RETURN_IF_ERROR(cluster.status());
-  if (cluster->Find(command.id) == nullptr) {
+  if (cluster->Find(args.id) == nullptr) {
     std::vector<NodeId> known;
     for (const config::NodeAddress& node : cluster->nodes) {
       known.push_back(node.id);
     }
-    return Status::Usage("there is no node " + std::to_string(command.id) + " in " + cluster->path +
+    return Status::Usage("there is no node " + std::to_string(args.id) + " in " + cluster->path +
                          ": choose one of its nodes, " + text::JoinWords(known, "or") +
                          ", or name another file with --config");
   }
-  cluster = config::WithNodeKey(std::move(cluster).value(), command.id, command.key);
+  cluster = config::WithNodeKey(std::move(cluster).value(), args.id, args.key);
   CAIRN_RETURN_IF_ERROR(cluster.status());
-  CAIRN_RETURN_IF_ERROR(config::CheckListen(cluster.value(), command.id, command.listen));
-  config::Cluster placed = std::move(cluster).value();
-  placed.listen = command.listen;
-  return placed;
+  CAIRN_RETURN_IF_ERROR(config::CheckListen(cluster.value(), args.id, args.listen));
+  config::Cluster result = std::move(cluster).value();
+  result.listen = args.listen;
+  return result;
 }
 
 /// Fails if the node would refuse even its own user, because the system can't identify local users.
@@ -276,58 +277,59 @@ Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
 }
 
 /// Restarts a node that waits to join when a relevant part of its cluster file changes.
-class JoinFileWatch {
+class JoinFileMonitor {
  public:
   /// `args` must outlive this object.
-  JoinFileWatch(const ServerCommand& command, const config::Cluster& cluster)
-      : command_(command), used_(TextOf(cluster)), last_(used_) {}
+  JoinFileMonitor(const ServerArgs& args, const config::Cluster& cluster)
+      : args_(args), initial_text_(Format(cluster)), last_text_(initial_text_) {}
 
   void Poll() {
-    const Result<config::Cluster> file = ClusterToServe(command_);
-    const std::string text = file.ok() ? TextOf(file.value()) : file.status().message();
+    const Result<config::Cluster> file = LoadServerCluster(args_);
+    const std::string text = file.ok() ? Format(file.value()) : file.status().message();
     // A file that is being written may be incomplete, so two reads must agree.
-    const bool is_stable = std::exchange(last_, text) == text;
-    if (!is_stable || text == used_) {
+    const bool is_stable = std::exchange(last_text_, text) == text;
+    if (!is_stable || text == initial_text_) {
       return;
     }
     if (file.ok()) {
       start::RestartAfterProgress("the cluster file " + file->path + " has changed");
     }
-    if (std::exchange(logged_, text) != text) {
+    if (std::exchange(logged_text_, text) != text) {
       spdlog::warn("keeps the cluster file as it was at the start: {}", text);
     }
   }
 
  private:
-  static std::string TextOf(const config::Cluster& file) {
-    return config::FormatCluster(file, {.all = config::TableEntriesOf(file)}, file.cluster_key);
+  static std::string Format(const config::Cluster& file) {
+    return config::FormatCluster(file, {.entries = config::ToMemberEntries(file)},
+                                 file.cluster_key);
   }
 
-  const ServerCommand& command_;
-  const std::string used_;
-  std::string last_;
-  std::string logged_;
+  const ServerArgs& args_;
+  const std::string initial_text_;
+  std::string last_text_;
+  std::string logged_text_;
 };
 
-Result<node::DurableState> StartUpAloud(const ServerCommand& command,
-                                        const config::Cluster& cluster, Signals& signals,
-                                        ServiceManager* manager) {
-  const SignalsDuringStart obeyed(signals, manager);
+Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
+                                              const config::Cluster& cluster, Signals& signals,
+                                              ServiceManager* manager) {
+  const StartupSignalHandler signal_handler(signals, manager);
   const std::string directory =
-      command.data.empty() ? config::DefaultDataDirectory(cluster, command.id) : command.data;
+      args.data.empty() ? config::DefaultDataDirectory(cluster, args.id) : args.data;
   ProgressBar bar;
-  JoinFileWatch watch(command, cluster);
-  return start::StartUp(
-      directory, cluster, command.id,
-      {[](const std::string& line) { spdlog::warn(line); },
-       [&bar](Slot done, Slot all) { bar.Show(done, all); },
-       [](const std::string& why) { start::RestartNow(why); },
-       [](const std::string& line) { spdlog::info(line); },
-       [manager](const std::string& line) { manager->Waiting(line); }, [&watch] { watch.Poll(); }});
+  JoinFileMonitor monitor(args, cluster);
+  return start::StartUp(directory, cluster, args.id,
+                        {[](const std::string& line) { spdlog::warn(line); },
+                         [&bar](Slot done, Slot total) { bar.Show(done, total); },
+                         [](const std::string& why) { start::RestartNow(why); },
+                         [](const std::string& line) { spdlog::info(line); },
+                         [manager](const std::string& line) { manager->NotifyWaiting(line); },
+                         [&monitor] { monitor.Poll(); }});
 }
 
 /// Anyone who can edit the cluster file can grant access to the cluster.
-void WarnOfWriters(const config::Cluster& cluster) {
+void WarnIfClusterFileWritable(const config::Cluster& cluster) {
   struct stat info{};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
       (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
@@ -351,34 +353,34 @@ std::string LinksText(const config::Cluster& cluster) {
              : "";
 }
 
-void SayWhereItListens(const config::Cluster& cluster, NodeId id, const std::string& directory) {
+void LogListenAddresses(const config::Cluster& cluster, NodeId id, const std::string& directory) {
   const config::NodeAddress& node = *cluster.Find(id);
   const std::string host = config::ListenHost(cluster, id);
   const Result<std::string> resolved = net::ResolveAddress(host);
   const std::string address = resolved.ok() ? resolved.value() : host;
-  const auto at = [](const std::string& name, std::uint16_t port) {
+  const auto endpoint = [](const std::string& name, std::uint16_t port) {
     return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
                                                : fmt::format("[{}]:{}", name, port);
   };
   const std::string page = node.http_port == 0 ? ""
                                                : fmt::format("; the page is at {}://{}/",
-                                                             node.tls.any() ? "https" : "http",
-                                                             at(node.host, node.http_port));
+                                                             node.tls.enabled() ? "https" : "http",
+                                                             endpoint(node.host, node.http_port));
   if (DevPort() == 0) {  // `cairn dev` prints one summary for all its nodes.
-    const system::LogEmphasis summary(system::Emphasis::kSummary);
+    const system::ScopedLogEmphasis summary(system::Emphasis::kSummary);
     spdlog::info("data in {}{}{}; --verbose shows the whole log", directory, page,
                  LinksText(cluster));
   }
-  const system::LogEmphasis dim(system::Emphasis::kDim);
+  const system::ScopedLogEmphasis dim(system::Emphasis::kDim);
   spdlog::info(
-      "listens on {} for clients and {} for nodes{}{}{}{}", at(address, node.client_port),
-      at(address, node.peer_port), address == node.host ? "" : ", as " + node.host, page,
+      "listens on {} for clients and {} for nodes{}{}{}{}", endpoint(address, node.client_port),
+      endpoint(address, node.peer_port), address == node.host ? "" : ", as " + node.host, page,
       LinksText(cluster),
       cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
-  spdlog::info(node::ConnectionsText(node, net::FileLimit()));
+  spdlog::info(node::DescribeConnectionLimits(node, net::FileLimit()));
   if (node.etcd_port != 0 && config::IsUnprotected(node, host)) {
     spdlog::warn("serves etcd's API on {} without {} (insecure in the cluster file)",
-                 at(address, node.etcd_port),
+                 endpoint(address, node.etcd_port),
                  node.key ? "TLS: anybody on the network can read passwords and data"
                           : "keys: anybody who reaches that port can read and change everything");
   }
@@ -393,8 +395,8 @@ void SayWhereItListens(const config::Cluster& cluster, NodeId id, const std::str
 void LogLostChain(const node::DurableState& durable, bool was_wiped) {
   if (was_wiped) {
     spdlog::info("starts empty after the wipe, and copies the chain from the other nodes");
-  } else if (const std::string words = node::WordsOfALostMember(durable); !words.empty()) {
-    spdlog::error(words);
+  } else if (const std::string message = node::DescribeLostChain(durable); !message.empty()) {
+    spdlog::error(message);
   }
 }
 
@@ -402,16 +404,16 @@ void LogLostChain(const node::DurableState& durable, bool was_wiped) {
 void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
   // Never freed, because the console thread may be waiting on it.
   auto* const channel = new ConsoleChannel;
-  Console console(node);
+  ServerConsole console(node);
   StartConsole(channel, id);
-  for (bool leave = false; !leave && !node->must_restart();) {
-    const bool called = node->RunOnce({signals.fd(), channel->fd()});
-    manager->Serving([node] { return node->Report(); });
-    leave = called && (signals.TakeStop() || AnswerConsole(channel, &console));
-    if (signals.TakeReload()) {                // The SIGHUP may have arrived during startup.
-      manager->Reloaded(node->Reload().ok());  // Reload logs its own result.
+  for (bool quit = false; !quit && !node->restart_reason();) {
+    const bool woken = node->RunOnce({signals.fd(), channel->fd()});
+    manager->NotifyServing([node] { return node->Report(); });
+    quit = woken && (signals.TakeStop() || HandleConsoleRequest(channel, &console));
+    if (signals.TakeReload()) {                      // The SIGHUP may have arrived during startup.
+      manager->NotifyReloaded(node->Reload().ok());  // Reload logs its own result.
     }
-    for (const api::TraceEvent& event : node->trace().TakeForConsole()) {
+    for (const api::TraceEvent& event : node->trace().TakeConsoleEvents()) {
       LogTrace(event);
     }
   }
@@ -426,20 +428,20 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
     ::setenv(kWipedVariable, "1", 1);
   }
   const auto& reason = node.exit_reason();
-  const system::LogPeer about{reason ? reason->peer : 0};
+  const system::ScopedLogPeers about{reason ? reason->peer : 0};
   start::RestartNow(why);
 }
 
 /// Runs the node until it has handed over and finished its calls, or a second stop signal arrives.
-void Depart(node::Node* node, Signals& signals) {
-  node->Leave();
-  for (bool hurry = false; !hurry && !node->HasLeft() && !node->must_restart();) {
-    hurry = node->RunOnce({signals.fd()}) && signals.TakeStop();
+void DrainNode(node::Node* node, Signals& signals) {
+  node->BeginShutdown();
+  for (bool forced = false; !forced && !node->IsShutdownDone() && !node->restart_reason();) {
+    forced = node->RunOnce({signals.fd()}) && signals.TakeStop();
   }
 }
 
-void WarnOfClusterVersion(const ServerCommand& command) {
-  if (command.cluster_version < kFloorVersion) {
+void WarnIfOldClusterVersion(const ServerArgs& args) {
+  if (args.cluster_version < kFloorVersion) {
     spdlog::warn(
         "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because this release runs "
         "every cluster at version {}: remove the setting",
@@ -449,63 +451,63 @@ void WarnOfClusterVersion(const ServerCommand& command) {
 
 }  // namespace
 
-int RunServer(const ServerCommand& command) {
-  const auto trace = api::ParseTraceKinds({command.trace});
-  if (!command.trace.empty() && !trace.ok()) {
-    return Complain(trace.status());
+int RunServer(const ServerArgs& args) {
+  const auto trace = api::ParseTraceKinds({args.trace});
+  if (!args.trace.empty() && !trace.ok()) {
+    return PrintServerError(trace.status());
   }
-  const auto cluster = ClusterToServe(command);
+  const auto cluster = LoadServerCluster(args);
   if (!cluster.ok()) {
-    return Complain(cluster.status());
+    return PrintServerError(cluster.status());
   }
   if (const Status known = CheckUsersCanBeIdentified(cluster.value()); !known.ok()) {
-    return Complain(known);
+    return PrintServerError(known);
   }
   const bool was_wiped = std::getenv(kWipedVariable) != nullptr;
   ::unsetenv(kWipedVariable);
   Signals signals;  // before any thread starts
-  LogStyle style = command.log;
-  style.always_emphasizes =
-      std::getenv(kDevPort) != nullptr;  // `cairn dev` reads the log from a pipe.
-  BeginLog(command.id, style);
-  WarnOfClusterVersion(command);
-  if (!command.archive.empty()) {
-    if (const Status writable = node::CheckArchive(command.archive); !writable.ok()) {
-      return Complain(writable);
+  LogStyle style = args.log;
+  style.force_emphasis =
+      std::getenv(kDevPortVariable) != nullptr;  // `cairn dev` reads the log from a pipe.
+  InitLog(args.id, style);
+  WarnIfOldClusterVersion(args);
+  if (!args.archive.empty()) {
+    if (const Status writable = node::PrepareArchiveFolder(args.archive); !writable.ok()) {
+      return PrintServerError(writable);
     }
   }
   ServiceManager manager;
-  auto memory = StartUpAloud(command, cluster.value(), signals, &manager);
-  if (!memory.ok()) {
-    return Complain(memory.status());
+  auto started = StartUpWithLogging(args, cluster.value(), signals, &manager);
+  if (!started.ok()) {
+    return PrintServerError(started.status());
   }
-  node::DurableState remembered = std::move(memory).value();
-  auto node = node::Node::Open(cluster.value(), command.id, &remembered,
-                               {.log = RecentLog,
-                                .changed = NoteState,
+  node::DurableState durable = std::move(started).value();
+  auto node = node::Node::Open(cluster.value(), args.id, &durable,
+                               {.read_log = RecentLog,
+                                .on_status = SetLogState,
                                 .dev_port = DevPort(),
                                 .dev_listen = DevListen(),
                                 .crash_test_ports = CrashTestPorts(),
-                                .checkpoint_bytes = command.checkpoint_bytes,
-                                .archive = command.archive});
+                                .checkpoint_bytes = args.checkpoint_bytes,
+                                .archive = args.archive});
   if (!node.ok()) {
-    return Complain(node.status());
+    return PrintServerError(node.status());
   }
-  LogLostChain(remembered, was_wiped);
-  SayWhereItListens(cluster.value(), command.id, remembered.directory.path());
-  WarnOfWriters(cluster.value());
+  LogLostChain(durable, was_wiped);
+  LogListenAddresses(cluster.value(), args.id, durable.directory.path());
+  WarnIfClusterFileWritable(cluster.value());
   if (const std::string warning = config::WildcardWarning(cluster->clients); !warning.empty()) {
     spdlog::warn(warning);
   }
-  node.value()->trace().ShowAtConsole(command.trace.empty() ? 0 : trace.value());
-  Serve(node->get(), command.id, signals, &manager);
-  if (const auto& why = node.value()->must_restart()) {
+  node.value()->trace().SetConsoleKinds(args.trace.empty() ? 0 : trace.value());
+  Serve(node->get(), args.id, signals, &manager);
+  if (const auto& why = node.value()->restart_reason()) {
     node.value()->EndTrace();
     RestartServer(*node.value(), *why);
   }
-  manager.Stopping();
-  Depart(node->get(), signals);
-  if (const auto& why = node.value()->must_restart()) {
+  manager.NotifyStopping();
+  DrainNode(node->get(), signals);
+  if (const auto& why = node.value()->restart_reason()) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
     terminal::RestoreTerminal();
     ::_exit(0);  // The node has abandoned its data, so nothing may be written.
@@ -515,9 +517,9 @@ int RunServer(const ServerCommand& command) {
     const std::unique_ptr<node::Node> closed = std::move(node).value();
   }
   spdlog::info("stops cleanly");
-  const Status flushed = remembered.state->Flush();
+  const Status flushed = durable.state->Flush();
   terminal::RestoreTerminal();
-  return flushed.ok() ? 0 : Complain(flushed);
+  return flushed.ok() ? 0 : PrintServerError(flushed);
 }
 
 }  // namespace cairn::cli

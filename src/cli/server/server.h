@@ -9,7 +9,7 @@
 
 namespace cairn::cli {
 
-struct ServerCommand {
+struct ServerArgs {
   NodeId id = 0;
   std::string config;      ///< Defaults to the file that config::FindClusterFile finds.
   std::string data;        ///< Defaults to nodeID next to the cluster file.
@@ -24,15 +24,15 @@ struct ServerCommand {
 };
 
 /// The environment variable in which `cairn dev` passes the port of its web page to its nodes.
-inline constexpr char kDevPort[] = "CAIRN_DEV_PORT";
+inline constexpr char kDevPortVariable[] = "CAIRN_DEV_PORT";
 /// The variable in which `cairn dev` passes its --listen, for the nodes' HTTP and etcd ports.
-inline constexpr char kDevListen[] = "CAIRN_DEV_LISTEN";
+inline constexpr char kDevListenVariable[] = "CAIRN_DEV_LISTEN";
 /// The variable with which `cairn crashtest` makes its node record client calls from the start. Its
 /// value is a space-separated list of additional etcd ports.
-inline constexpr char kCrashTestNode[] = "CAIRN_DEV_CRASHTEST";
+inline constexpr char kCrashTestNodeVariable[] = "CAIRN_DEV_CRASHTEST";
 
 /// Serves until SIGTERM, SIGINT or the console command `e`, and returns the exit code. The end of
 /// standard input closes only the console. Errors are printed on standard error.
-[[nodiscard]] int RunServer(const ServerCommand& command);
+[[nodiscard]] int RunServer(const ServerArgs& args);
 
 }  // namespace cairn::cli

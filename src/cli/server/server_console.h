@@ -6,58 +6,58 @@
 #include <string>
 #include <vector>
 
-#include "cli/render/stop_words.h"
+#include "cli/render/fault_syntax.h"
 #include "cli/server/console_channel.h"
 #include "cli/terminal/command_line.h"
 #include "node/node.h"
 
 namespace cairn::cli {
 
-class Console {
+class ServerConsole {
  public:
   /// `node` is not owned.
-  explicit Console(node::Node* node) : node_(node) {}
+  explicit ServerConsole(node::Node* node) : node_(node) {}
 
   /// Executes a line and returns the first page of its reply.
-  Page Execute(const std::string& line);
+  ConsolePage Execute(const std::string& line);
   /// Returns the next page of the reply. Requires: the last page had `more`.
-  Page NextPage();
+  ConsolePage NextPage();
 
   /// Returns the names for tab completion.
   [[nodiscard]] static std::vector<std::string> CommandNames();
 
  private:
   using Arguments = std::vector<std::string>;
-  struct Command {
+  struct CommandSpec {
     const char* name;
-    const char* form;
-    const char* what;
-    Page (Console::*run)(const Arguments& arguments);
+    const char* usage;
+    const char* description;
+    ConsolePage (ServerConsole::*run)(const Arguments& arguments);
   };
-  static const std::vector<Command>& Commands();
+  static const std::vector<CommandSpec>& Commands();
 
-  Page PrintBlockchain(const Arguments& arguments);
-  Page PrintKvStore(const Arguments& arguments);
-  Page PrintQueue(const Arguments& arguments);
-  Page PrintStatus(const Arguments& arguments);
-  Page FailLink(const Arguments& arguments);
-  Page FixLink(const Arguments& arguments);
-  Page FailProcess(const Arguments& arguments);
-  Page Trace(const Arguments& arguments);
-  Page Reconnect(const Arguments& arguments);
-  Page Connect(const Arguments& arguments);
-  Page Leave(const Arguments& arguments);
-  Page Help(const Arguments& arguments);
-  [[nodiscard]] Page ForClients(const std::string& word) const;
-  static Page Unknown(const std::string& word);
-  Page ChangeLink(bool cut, const Arguments& arguments);
-  Page Stop(const StopVerb& verb, const Arguments& arguments);
-  Page BlocksPage();
-  [[nodiscard]] Page BlocksEnd() const;
-  Page EntriesPage();
+  ConsolePage PrintBlockchain(const Arguments& arguments);
+  ConsolePage PrintKvStore(const Arguments& arguments);
+  ConsolePage PrintQueue(const Arguments& arguments);
+  ConsolePage PrintStatus(const Arguments& arguments);
+  ConsolePage FailLink(const Arguments& arguments);
+  ConsolePage FixLink(const Arguments& arguments);
+  ConsolePage FailProcess(const Arguments& arguments);
+  ConsolePage Trace(const Arguments& arguments);
+  ConsolePage Reconnect(const Arguments& arguments);
+  ConsolePage PrintConnections(const Arguments& arguments);
+  ConsolePage Quit(const Arguments& arguments);
+  ConsolePage Help(const Arguments& arguments);
+  [[nodiscard]] ConsolePage ClientCommandHint(const std::string& word) const;
+  static ConsolePage UnknownCommand(const std::string& word);
+  ConsolePage ChangeLink(bool cut, const Arguments& arguments);
+  ConsolePage InjectFault(const FaultCommand& fault, const Arguments& arguments);
+  ConsolePage BlocksPage();
+  [[nodiscard]] ConsolePage BlocksFooter() const;
+  ConsolePage EntriesPage();
 
   node::Node* node_;
-  std::function<Page()> next_page_;
+  std::function<ConsolePage()> next_page_;
   Slot next_slot_ = 0;
   Slot last_slot_ = 0;
   std::string next_key_;

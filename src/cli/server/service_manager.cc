@@ -16,17 +16,17 @@
 namespace cairn::cli {
 namespace {
 
-constexpr Micros kTellEvery = kSecond;
+constexpr Micros kNotifyInterval = kSecond;
 
-std::string_view Variable(const char* name) {
+std::string_view GetEnvOrEmpty(const char* name) {
   const char* const value = std::getenv(name);
   return value == nullptr ? "" : value;
 }
 
 }  // namespace
 
-ServiceManager::ServiceManager() : reload_answer_(Variable("CAIRN_RELOAD_ANSWER")) {
-  const std::string_view path = Variable("NOTIFY_SOCKET");
+ServiceManager::ServiceManager() : reload_result_path_(GetEnvOrEmpty("CAIRN_RELOAD_ANSWER")) {
+  const std::string_view path = GetEnvOrEmpty("NOTIFY_SOCKET");
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.empty() || path.size() >= sizeof address.sun_path) {
@@ -42,10 +42,11 @@ ServiceManager::ServiceManager() : reload_answer_(Variable("CAIRN_RELOAD_ANSWER"
     ::close(socket_);
     socket_ = -1;
   }
-  const std::string_view whom = Variable("WATCHDOG_PID");
-  if (whom.empty() || whom == std::to_string(::getpid())) {
+  const std::string_view watchdog_pid = GetEnvOrEmpty("WATCHDOG_PID");
+  if (watchdog_pid.empty() || watchdog_pid == std::to_string(::getpid())) {
     // Ping three times per watchdog timeout.
-    watchdog_ = std::strtoull(std::string(Variable("WATCHDOG_USEC")).c_str(), nullptr, 10) / 3;
+    watchdog_interval_ =
+        std::strtoull(std::string(GetEnvOrEmpty("WATCHDOG_USEC")).c_str(), nullptr, 10) / 3;
   }
 }
 
@@ -59,43 +60,44 @@ bool ServiceManager::Send(const std::string& lines) const {
   return socket_ >= 0 && ::send(socket_, lines.data(), lines.size(), MSG_NOSIGNAL) >= 0;
 }
 
-void ServiceManager::Alive() {
-  if (socket_ < 0 || watchdog_ == 0) {
+void ServiceManager::PingWatchdog() {
+  if (socket_ < 0 || watchdog_interval_ == 0) {
     return;
   }
   const Micros now = system::MonotonicNow();
-  if (now - alive_at_ >= watchdog_) {
-    alive_at_ = now;
+  if (now - pinged_at_ >= watchdog_interval_) {
+    pinged_at_ = now;
     (void)Send("WATCHDOG=1");
   }
 }
 
-int ServiceManager::patience_ms() const {
-  return socket_ < 0 || watchdog_ == 0 ? -1
-                                       : static_cast<int>(std::min(watchdog_, kSecond) / 1000 + 1);
+int ServiceManager::poll_timeout_ms() const {
+  return socket_ < 0 || watchdog_interval_ == 0
+             ? -1
+             : static_cast<int>(std::min(watchdog_interval_, kSecond) / 1000 + 1);
 }
 
-void ServiceManager::Reloaded(bool ok) const {
-  if (!reload_answer_.empty()) {
-    std::ofstream(reload_answer_) << (ok ? "ok\n" : "failed\n");
+void ServiceManager::NotifyReloaded(bool ok) const {
+  if (!reload_result_path_.empty()) {
+    std::ofstream(reload_result_path_) << (ok ? "ok\n" : "failed\n");
   }
 }
 
-void ServiceManager::Waiting(const std::string& why) const {
+void ServiceManager::NotifyWaiting(const std::string& reason) const {
   // The reason may quote other nodes, and a newline would start another assignment.
-  (void)Send("STATUS=not ready: " + why.substr(0, why.find('\n')));
+  (void)Send("STATUS=not ready: " + reason.substr(0, reason.find('\n')));
 }
 
-void ServiceManager::Serving(const std::function<api::StatusReport()>& report) {
+void ServiceManager::NotifyServing(const std::function<api::StatusReport()>& report) {
   if (socket_ < 0) {
     return;
   }
-  Alive();
+  PingWatchdog();
   const Micros now = system::MonotonicNow();
-  if (now - told_at_ < kTellEvery) {
+  if (now - status_checked_at_ < kNotifyInterval) {
     return;
   }
-  told_at_ = now;
+  status_checked_at_ = now;
   const api::StatusReport node = report();
   const std::string problem = api::WhyNotReady(node);
   const std::string status =

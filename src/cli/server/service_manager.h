@@ -21,28 +21,28 @@ class ServiceManager {
 
   /// Pings the watchdog if a ping is due. During startup, another thread may call this concurrently
   /// with NotifyWaiting.
-  void Alive();
+  void PingWatchdog();
   /// Returns the poll(2) timeout between calls of PingWatchdog, or -1 if there is no watchdog.
-  [[nodiscard]] int patience_ms() const;
+  [[nodiscard]] int poll_timeout_ms() const;
   /// Pings the watchdog and reports readiness, from the node's event loop. Calls `report` at most
   /// once a second.
-  void Serving(const std::function<api::StatusReport()>& report);
+  void NotifyServing(const std::function<api::StatusReport()>& report);
   /// Reports that startup is waiting for other nodes or for an operator.
-  void Waiting(const std::string& why) const;
+  void NotifyWaiting(const std::string& reason) const;
   /// Reports the result of a SIGHUP. The protocol can't express a failed reload, so the unit's
   /// ExecReload waits for "ok" or "failed" in the file that $CAIRN_RELOAD_ANSWER names.
-  void Reloaded(bool ok) const;
-  void Stopping() const { (void)Send("STOPPING=1"); }
+  void NotifyReloaded(bool ok) const;
+  void NotifyStopping() const { (void)Send("STOPPING=1"); }
 
  private:
   /// Returns false if there is no service manager, or if its queue is full.
   [[nodiscard]] bool Send(const std::string& lines) const;
 
-  std::string reload_answer_;  // empty if nobody waits for the result
-  int socket_ = -1;            // -1 if there is no service manager
-  Micros watchdog_ = 0;        // 0 if there is no watchdog
-  Micros alive_at_ = 0;
-  Micros told_at_ = 0;
+  std::string reload_result_path_;  // empty if nobody waits for the result
+  int socket_ = -1;                 // -1 if there is no service manager
+  Micros watchdog_interval_ = 0;    // 0 if there is no watchdog
+  Micros pinged_at_ = 0;
+  Micros status_checked_at_ = 0;
   bool ready_ = false;
   std::string status_;
 };

@@ -10,25 +10,25 @@
 
 #include "api/operation.h"
 #include "api/transaction_format.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
-#include "cli/commands.h"
-#include "cli/data/key_verbs.h"
+#include "cli/client_commands.h"
+#include "cli/command.h"
+#include "cli/data/key_handlers.h"
 #include "cli/help/help.h"
 #include "cli/parser.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/transaction_text.h"
 #include "cli/terminal/line_editor.h"
-#include "cli/verb.h"
 
 namespace cairn::cli {
 namespace {
 
 struct ConsoleCommand {
   std::string_view name;
-  std::string_view form;
-  std::string_view what;
+  std::string_view usage;
+  std::string_view description;
   const char* list = nullptr;  ///< The JSON array that collects the command's data lines.
 };
 
@@ -68,36 +68,38 @@ constexpr std::pair<std::string_view, std::string_view> kServerCommands[] = {
 
 /// Ignores case. Returns null if there is no such command.
 const ConsoleCommand* FindConsoleCommand(std::string_view word) {
-  const bool exits = terminal::SameWord(word, "exit") || terminal::SameWord(word, "quit");
+  const bool exits =
+      terminal::EqualsIgnoreCase(word, "exit") || terminal::EqualsIgnoreCase(word, "quit");
   const std::string_view name = exits ? "e" : word == "?" ? "help" : word;
-  const auto* const found = std::ranges::find_if(
-      kConsoleCommands, [name](const auto& each) { return terminal::SameWord(name, each.name); });
+  const auto* const found = std::ranges::find_if(kConsoleCommands, [name](const auto& each) {
+    return terminal::EqualsIgnoreCase(name, each.name);
+  });
   return found == std::end(kConsoleCommands) ? nullptr : found;
 }
 
-std::string RightForm(const std::string& name) {
-  return "write " + std::string(FindConsoleCommand(name)->form) +
+std::string ConsoleUsageHint(const std::string& name) {
+  return "write " + std::string(FindConsoleCommand(name)->usage) +
          "; put text with commas, spaces or quotes between quotes";
 }
 
 std::string NoSuchConsoleCommand(const terminal::CommandLine& line) {
   for (const auto& [word, instead] : kServerCommands) {
     if (line.Is(word)) {
-      return line.word + " is a command of a server's console; here, " + std::string(instead);
+      return line.name + " is a command of a server's console; here, " + std::string(instead);
     }
   }
   std::vector<std::string> names;
   for (const ConsoleCommand& command : kConsoleCommands) {
     names.emplace_back(command.name);
   }
-  return "there is no command " + text::QuoteUnlessSecret(line.word) + " in this console; " +
-         text::DidYouMean(line.word, names) + "help lists the commands";
+  return "there is no command " + text::QuoteUnlessSecret(line.name) + " in this console; " +
+         text::DidYouMean(line.name, names) + "help lists the commands";
 }
 
 std::string ConsoleHelp() {
   std::string help;
   for (const ConsoleCommand& command : kConsoleCommands) {
-    help.append(command.form).append("\n    ").append(command.what).append("\n");
+    help.append(command.usage).append("\n    ").append(command.description).append("\n");
   }
   return help +
          "Commands are not case-sensitive. Quotes (\" or ') allow commas, spaces and \\\" \\n "
@@ -112,7 +114,7 @@ bool IsPlainOperation(std::string_view name, std::size_t arguments) {
 }
 
 /// Returns N for `get KEY --stale --node N` with the options in any order, and 0 for other lines.
-NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arguments) {
+NodeId ParseStaleGetNode(std::string_view name, const std::vector<std::string>& arguments) {
   if (name != "get" || arguments.size() != 4) {
     return 0;
   }
@@ -126,7 +128,7 @@ NodeId NodeOfStaleGet(std::string_view name, const std::vector<std::string>& arg
 /// A stream that passes its text to a callback as soon as a line is complete.
 class LineStream : private std::stringbuf, public std::ostream {
  public:
-  explicit LineStream(Shell::Print print) : std::ostream(this), print_(std::move(print)) {
+  explicit LineStream(Shell::PrintCallback print) : std::ostream(this), print_(std::move(print)) {
     setf(std::ios::unitbuf);
   }
   /// Terminates a last line that has no newline, as `get --raw` prints it.
@@ -141,7 +143,7 @@ class LineStream : private std::stringbuf, public std::ostream {
     return 0;
   }
 
-  Shell::Print print_;
+  Shell::PrintCallback print_;
 };
 
 /// Merges a command's output into the reply's JSON. Data lines go into the array `list`, if set.
@@ -177,16 +179,16 @@ int RunClientShell(const Context& context, client::Client* client, NodeId node) 
     line = editor.Next();
   }
   if (!editor.error().ok()) {
-    return Refuse(streams, context.global->json, "client",
-                  Status(editor.error().code(), "can't read the commands from standard input: " +
-                                                    editor.error().message() +
-                                                    "; the earlier lines were executed"));
+    return ReportError(streams, context.global->json, "client",
+                       Status(editor.error().code(),
+                              "can't read the commands from standard input: " +
+                                  editor.error().message() + "; the earlier lines were executed"));
   }
   if (editor.interactive()) {
     *streams.err << (line ? "goodbye\n" : "\ngoodbye\n");
     return 0;
   }
-  const int written = Written(streams, Code::kOk);
+  const int written = FinishOutput(streams, Code::kOk);
   return written != 0 ? written : shell.exit_code();
 }
 
@@ -196,12 +198,13 @@ std::vector<std::string> Shell::CommandNames() {
   std::vector<std::string> names = {"exit", "quit"};
   for (const ConsoleCommand& command : kConsoleCommands) {
     const std::string name(command.name);
-    names.push_back(command.form.starts_with(name + "(") ? name + "(" : name);
+    names.push_back(command.usage.starts_with(name + "(") ? name + "(" : name);
   }
   return names;
 }
 
-Shell::Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal)
+Shell::Shell(client::Client* client, bool json, PrintCallback print, PrintCallback note,
+             bool to_terminal)
     : client_(client),
       json_(json),
       print_(std::move(print)),
@@ -212,7 +215,7 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
   if (!json_ && text::Trim(line).empty()) {
     return true;
   }
-  Reply reply = Answer({line, number});
+  Reply reply = HandleLine({line, number});
   if (reply.exit_code != 0 || !reply.result.ok()) {
     exit_code_ = reply.exit_code != 0 ? reply.exit_code : ExitCode(reply.result.code);
   }
@@ -225,8 +228,8 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
     }
   }
   if (json_) {
-    text::Json json = OperationJson(reply.asked, reply.result, true);
-    json.update(reply.more);
+    text::Json json = OperationJson(reply.request, reply.result, true);
+    json.update(reply.extra_json);
     print_(text::Dump(json) + "\n");
   } else {
     print_(reply.result.ok()
@@ -236,33 +239,35 @@ bool Shell::Execute(const std::string& line, std::size_t number) {
       note_("node " + std::to_string(reply.result.node) + " answered\n");
     }
   }
-  return !reply.leave;
+  return !reply.should_exit;
 }
 
-Shell::Reply Shell::Wrong(const std::string& op, std::string message) {
-  return {.asked = {op, {}, {}}, .result = client::ResultOf(Status::Usage(std::move(message)))};
+Shell::Reply Shell::UsageErrorReply(const std::string& op, std::string message) {
+  return {.request = {op, {}, {}},
+          .result = client::ToOperationResult(Status::Usage(std::move(message)))};
 }
 
-Shell::Reply Shell::Answer(const text::Line& line) {
+Shell::Reply Shell::HandleLine(const text::Line& line) {
   if (text::IsComment(line.text)) {
-    return {.asked = {"comment", {}, {}}};
+    return {.request = {"comment", {}, {}}};
   }
-  std::size_t at = 0;
-  const Result<terminal::CommandLine> parsed = terminal::ParseCommandLine(line.text, &at);
+  std::size_t offset = 0;
+  const Result<terminal::CommandLine> parsed = terminal::ParseCommandLine(line.text, &offset);
   if (!parsed.ok()) {
-    return Wrong("", text::Mistake(line, at, parsed.status().message()));
+    return UsageErrorReply("", text::FormatLineError(line, offset, parsed.status().message()));
   }
-  if (parsed->word.empty()) {
-    return Wrong("", "the line is empty; help lists the commands");
+  if (parsed->name.empty()) {
+    return UsageErrorReply("", "the line is empty; help lists the commands");
   }
-  const ConsoleCommand* const command = FindConsoleCommand(parsed->word);
-  Reply reply = command == nullptr ? Wrong(parsed->word, NoSuchConsoleCommand(parsed.value()))
-                                   : Dispatch(std::string(command->name), parsed->arguments);
-  at = line.text.find(parsed->word);
+  const ConsoleCommand* const command = FindConsoleCommand(parsed->name);
+  Reply reply = command == nullptr
+                    ? UsageErrorReply(parsed->name, NoSuchConsoleCommand(parsed.value()))
+                    : Dispatch(std::string(command->name), parsed->arguments);
+  offset = line.text.find(parsed->name);
   if (line.number != 0 && reply.result.code == Code::kUsage) {
-    reply.result.message = text::Mistake(line, at, reply.result.message);
+    reply.result.message = text::FormatLineError(line, offset, reply.result.message);
   } else if (line.number != 0 && reply.exit_code == ExitCode(Code::kUsage)) {
-    reply.text = text::Mistake(line, at, "this line was refused") + "\n";
+    reply.text = text::FormatLineError(line, offset, "this line was refused") + "\n";
   }
   return reply;
 }
@@ -272,29 +277,31 @@ Shell::Reply Shell::Dispatch(const std::string& name, const Arguments& arguments
     const std::string operation = arguments.empty() ? "" : text::Lower(arguments.front());
     return IsPlainOperation(operation, arguments.size() - 1)
                ? RunOperation(operation, {arguments.begin() + 1, arguments.end()})
-               : Wrong(name, RightForm(name));
+               : UsageErrorReply(name, ConsoleUsageHint(name));
   }
   if (IsPlainOperation(name, arguments.size())) {
     return RunOperation(name, arguments);
   }
-  if (const NodeId node = NodeOfStaleGet(name, arguments); node != 0) {
+  if (const NodeId node = ParseStaleGetNode(name, arguments); node != 0) {
     return RunOperation(name, arguments, node);
   }
   if (name == "scan") {
-    return Wrong(name, RightForm(name));
+    return UsageErrorReply(name, ConsoleUsageHint(name));
   }
   if (name == "reconnect" || name == "failLink" || name == "fixLink" || name == "failProcess") {
     return RunOnNodes(name, arguments);
   }
   if (name == "e") {
-    return {.asked = {name, {}, {}}, .leave = true};
+    return {.request = {name, {}, {}}, .should_exit = true};
   }
   if (name == "help" && arguments.empty()) {
-    return {.asked = {name, {}, {}}, .text = ConsoleHelp(), .more = {{"message", ConsoleHelp()}}};
+    return {.request = {name, {}, {}},
+            .text = ConsoleHelp(),
+            .extra_json = {{"message", ConsoleHelp()}}};
   }
-  Arguments words = arguments;
-  words.insert(words.begin(), name);
-  return RunCommandLine(name, std::move(words));
+  Arguments args = arguments;
+  args.insert(args.begin(), name);
+  return RunCommandLine(name, std::move(args));
 }
 
 // Bypasses the parser: scripts pipe thousands of these, and building a parser costs more than each.
@@ -302,34 +309,35 @@ Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& argum
                                  NodeId stale_node) {
   const std::string key = arguments.empty() ? "" : arguments.front();
   if (name == "scan") {
-    return RunCommand(name, [&key](const Invocation& verb) {
-      return RunRange(verb, {.from = key, .to = api::EndOfPrefix(key)}, 0, /*descending=*/false);
+    return RunCommand(name, [&key](const Invocation& command) {
+      return RunRange(command, {.from = key, .to = api::EndOfPrefix(key)}, 0, /*descending=*/false);
     });
   }
   if (name == "history") {
-    return RunCommand(name, [&key](const Invocation& verb) { return RunHistory(verb, key, 0); });
+    return RunCommand(name,
+                      [&key](const Invocation& command) { return RunHistory(command, key, 0); });
   }
-  Reply reply{.asked = {name, key, {}}};
+  Reply reply{.request = {name, key, {}}};
   if (name == "get") {
     reply.result = stale_node == 0 ? client_->Get(key) : client_->GetStale(stale_node, key);
-    reply.asked.value = reply.result.ok() ? std::optional(reply.result.value) : std::nullopt;
+    reply.request.value = reply.result.ok() ? std::optional(reply.result.value) : std::nullopt;
     reply.text = ShownValue(to_terminal_, reply.result.value) + "\n";
     return reply;
   }
   if (name == api::NameOf(Op::kDel)) {
     reply.result = client_->Del(key);
   } else if (name == api::NameOf(Op::kPut)) {
-    reply.asked.value = arguments[1];
+    reply.request.value = arguments[1];
     reply.result = client_->Put(key, arguments[1]);
   } else {
-    reply.asked.value = arguments[2];
+    reply.request.value = arguments[2];
     const api::Transaction swap{.compares = {api::ValueIs(key, arguments[1])},
                                 .then = {api::TxnPut{.key = key, .value = arguments[2]}},
                                 .otherwise = {api::TxnGet{.keys = {key, {}}}}};
     reply.result = client_->Do({Op::kTxn, {}, api::EncodeTransaction(swap)});
     const Result<api::TxnResult> returned = api::DecodeResult(reply.result.value);
     if (reply.result.code == Code::kConditionFailed && returned.ok()) {
-      reply.result.message = "nothing was changed: " + CurrentText(key, returned->parts.at(0));
+      reply.result.message = "nothing was changed: " + CurrentValueText(key, returned->parts.at(0));
     }
   }
   reply.text = "ok, decided at slot " + std::to_string(reply.result.slot) + "\n";
@@ -339,42 +347,43 @@ Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& argum
 Shell::Reply Shell::RunOnNodes(const std::string& name, const Arguments& arguments) {
   const Result<std::vector<NodeId>> nodes = terminal::ParseNodeIds(arguments);
   if (!nodes.ok() || nodes->size() != (name.ends_with("Link") ? 2U : 1U)) {
-    return Wrong(name, RightForm(name));
+    return UsageErrorReply(name, ConsoleUsageHint(name));
   }
   if (name != "reconnect") {
     return RunCommandLine(name, {"fault", name, CLI::detail::join(nodes.value())});
   }
-  const Status known = client_->FindNode(nodes->front());
-  return {.asked = {name, {}, {}},
-          .result = client::ResultOf(known.ok() ? client_->Reconnect(nodes->front()) : known),
-          .text = "connected to node " + std::to_string(nodes->front()) + "\n"};
+  const Status found = client_->FindNode(nodes->front());
+  return {
+      .request = {name, {}, {}},
+      .result = client::ToOperationResult(found.ok() ? client_->Reconnect(nodes->front()) : found),
+      .text = "connected to node " + std::to_string(nodes->front()) + "\n"};
 }
 
-Shell::Reply Shell::RunCommandLine(const std::string& name, Arguments words) {
+Shell::Reply Shell::RunCommandLine(const std::string& name, Arguments args) {
   if (json_ && name != "help") {
-    words.insert(words.begin(), "--json");
+    args.insert(args.begin(), "--json");
   }
-  return RunCommand(name, [&words](const Invocation& verb) {
+  return RunCommand(name, [&args](const Invocation& command) {
     CLI::App app;
     app.require_subcommand(1)->ignore_case();
     GlobalOptions global;
     int code = 0;
-    AddClientCommands(&app, &global, &code, verb.streams);
-    AddHelp(&app, &code, verb.streams);
-    ParseAndRun(&app, words, verb.streams, &code);
+    AddClientCommands(&app, &global, &code, command.streams);
+    AddHelp(&app, &code, command.streams);
+    ParseAndRun(&app, args, command.streams, &code);
     return code;
   });
 }
 
 Shell::Reply Shell::RunCommand(const std::string& name,
                                const std::function<int(const Invocation&)>& run) {
-  Reply reply{.asked = {name, {}, {}}};
+  Reply reply{.request = {name, {}, {}}};
   const char* const list = FindConsoleCommand(name)->list;
   if (list != nullptr) {
-    reply.more[list] = text::Json::array();
+    reply.extra_json[list] = text::Json::array();
   }
-  const Print merge = [&](const std::string& output) {
-    MergeJsonOutput(output, list, &reply.more);
+  const PrintCallback merge = [&](const std::string& output) {
+    MergeJsonOutput(output, list, &reply.extra_json);
   };
   LineStream out(json_ ? merge : print_);
   LineStream err(json_ ? note_ : print_);
@@ -386,10 +395,10 @@ Shell::Reply Shell::RunCommand(const std::string& name,
                         .err = &err,
                         .environment = nullptr,
                         .to_terminal = to_terminal_,
-                        .console = client_};
+                        .console_client = client_};
   reply.exit_code = run({client_, streams, json_});
-  if (reply.exit_code != 0 && reply.more.value("ok", true)) {
-    reply.more.update({{"ok", false}, {"error", CodeName(Code::kOther)}});
+  if (reply.exit_code != 0 && reply.extra_json.value("ok", true)) {
+    reply.extra_json.update({{"ok", false}, {"error", CodeName(Code::kOther)}});
   }
   out.EndLine();
   return reply;
@@ -399,19 +408,19 @@ void AddShell(CLI::App* app, GlobalOptions* global, int* exit_code, const Stream
   auto context = std::make_shared<Context>(Context{global, exit_code, streams});
   auto node = std::make_shared<NodeId>(0);
   auto only = std::make_shared<bool>(false);
-  CLI::App* verb = app->add_subcommand(
+  CLI::App* command = app->add_subcommand(
       "client", "Open a console that reads commands from the terminal or a pipe");
-  AddGlobalOptions(verb, global);
-  AddNode(verb, "ID", node.get(), "the node to talk to first")->required();
-  verb->add_flag("--only", *only, "talk to no other node, even if this one fails");
-  verb->callback([context, node, only] {
+  AddGlobalOptions(command, global);
+  AddNode(command, "ID", node.get(), "the node to talk to first")->required();
+  command->add_flag("--only", *only, "talk to no other node, even if this one fails");
+  command->callback([context, node, only] {
     const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, *node);
     if (client.ok() && *only) {
       client.value()->UseOnly(*node);
     }
-    *context->exit_code =
-        client.ok() ? RunClientShell(*context, client.value().get(), *node)
-                    : Refuse(context->streams, context->global->json, "client", client.status());
+    *context->exit_code = client.ok() ? RunClientShell(*context, client.value().get(), *node)
+                                      : ReportError(context->streams, context->global->json,
+                                                    "client", client.status());
   });
 }
 

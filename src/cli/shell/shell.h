@@ -21,11 +21,12 @@ namespace cairn::cli {
 
 class Shell {
  public:
-  using Print = std::function<void(const std::string& text)>;
+  using PrintCallback = std::function<void(const std::string& text)>;
 
   /// `print` receives complete replies with their newlines, and must flush. `note` receives side
   /// remarks. `to_terminal` quotes values that have control characters. Does not own `client`.
-  Shell(client::Client* client, bool json, Print print, Print note, bool to_terminal = false);
+  Shell(client::Client* client, bool json, PrintCallback print, PrintCallback note,
+        bool to_terminal = false);
 
   /// Executes one line, and returns false if it was the exit command. If `number` is not 0, a usage
   /// error shows the line and this number.
@@ -39,29 +40,29 @@ class Shell {
  private:
   /// A request and its result. `text` is for people, and `extra_json` for --json.
   struct Reply {
-    Asked asked = {};
+    Asked request = {};
     client::OperationResult result = {};
     std::string text = {};
-    text::Json more = text::Json::object();
+    text::Json extra_json = text::Json::object();
     int exit_code = 0;  ///< Set only by RunCommand.
-    bool leave = false;
+    bool should_exit = false;
   };
   using Arguments = std::vector<std::string>;
 
-  static Reply Wrong(const std::string& op, std::string message);
-  Reply Answer(const text::Line& line);
+  static Reply UsageErrorReply(const std::string& op, std::string message);
+  Reply HandleLine(const text::Line& line);
   Reply Dispatch(const std::string& name, const Arguments& arguments);
   Reply RunOperation(const std::string& name, const Arguments& arguments, NodeId stale_node = 0);
   Reply RunOnNodes(const std::string& name, const Arguments& arguments);
   /// Runs `cairn ARGS` with the console's client.
-  Reply RunCommandLine(const std::string& name, Arguments words);
+  Reply RunCommandLine(const std::string& name, Arguments args);
   /// Turns the output and the exit code of `run` into the console's reply.
   Reply RunCommand(const std::string& name, const std::function<int(const Invocation&)>& run);
 
   client::Client* client_;
   bool json_;
-  Print print_;
-  Print note_;
+  PrintCallback print_;
+  PrintCallback note_;
   bool to_terminal_;
   int exit_code_ = 0;
 };

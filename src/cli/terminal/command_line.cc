@@ -6,8 +6,8 @@
 #include <charconv>
 #include <functional>
 
+#include "base/text/input_error.h"
 #include "base/text/lines.h"
-#include "base/text/mistake.h"
 #include "base/text/text.h"
 
 namespace cairn::terminal {
@@ -15,7 +15,7 @@ namespace {
 
 using text::Trim;
 
-constexpr std::array<std::string_view, 3> kSpaceOnly = {"put", "get", "del"};
+constexpr std::array<std::string_view, 3> kKeyCommands = {"put", "get", "del"};
 
 bool IsSpace(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
@@ -32,9 +32,9 @@ class Scanner {
   /// Returns the unconsumed text. After a failure, it begins at the error.
   [[nodiscard]] std::string_view rest() const { return rest_; }
   /// Requires: `position` is a substring of the scanned text.
-  Status Fail(std::string_view place, std::string why) {
-    rest_ = place;
-    return Status::Usage(std::move(why));
+  Status Fail(std::string_view position, std::string reason) {
+    rest_ = position;
+    return Status::Usage(std::move(reason));
   }
   [[nodiscard]] bool AtEnd() const { return rest_.empty(); }
   [[nodiscard]] bool AtQuote() const {
@@ -60,9 +60,9 @@ class Scanner {
   /// Takes nothing unless the text ends there or `stop` holds for what follows.
   std::optional<std::string_view> TakeBracketed(const std::function<bool(char)>& stop) {
     const std::size_t length = BracketedLength();
-    const std::string_view behind = Trim(rest_.substr(length));
+    const std::string_view following = Trim(rest_.substr(length));
     const bool space = length < rest_.size() && IsSpace(rest_[length]);
-    if (length == 0 || !(behind.empty() || stop(behind.front()) || (space && stop(' ')))) {
+    if (length == 0 || !(following.empty() || stop(following.front()) || (space && stop(' ')))) {
       return std::nullopt;
     }
     const std::string_view taken = rest_.substr(0, length);
@@ -154,7 +154,7 @@ std::size_t FindCurlyString(std::string_view json) {
     } else if (json[i] == '"') {
       quoted = !quoted;
     } else if (!quoted && std::string_view("{[,: ").find(json[i - 1]) != std::string_view::npos &&
-               !text::Lookalike(json.substr(i)).empty()) {
+               !text::DescribeLookalike(json.substr(i)).empty()) {
       return i;
     }
   }
@@ -162,39 +162,42 @@ std::size_t FindCurlyString(std::string_view json) {
 }
 
 /// Takes an argument, which ends where `stop` holds. `expected` names the separator for errors.
-Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const char* then) {
+Result<std::string> TakeArgument(Scanner* scanner, bool (*stop)(char), const char* expected) {
   if (scanner->AtQuote()) {
     Result<std::string> quoted = scanner->TakeQuoted();
-    const std::string_view behind = quoted.ok() ? Trim(scanner->TakeUntil(stop)) : "";
-    return behind.empty()
-               ? std::move(quoted)
-               : scanner->Fail(behind, "after the closing quote stands " + text::Quote(behind) +
-                                           "; write " + then + " there");
+    const std::string_view following = quoted.ok() ? Trim(scanner->TakeUntil(stop)) : "";
+    return following.empty() ? std::move(quoted)
+                             : scanner->Fail(following, "after the closing quote stands " +
+                                                            text::Quote(following) + "; write " +
+                                                            expected + " there");
   }
   const std::optional<std::string_view> bracketed = scanner->TakeBracketed(stop);
   const std::string_view word = bracketed ? *bracketed : Trim(scanner->TakeUntil(stop));
   const std::size_t at = bracketed ? FindCurlyString(word) : text::FindLookalike(word);
   return at == std::string_view::npos
              ? Result<std::string>(std::string(word))
-             : scanner->Fail(word.substr(at), text::Lookalike(word.substr(at)));
+             : scanner->Fail(word.substr(at), text::DescribeLookalike(word.substr(at)));
 }
 
 bool IsComma(char c) { return c == ','; }
 
 /// Adds the arguments in `part` of the line, which are separated by commas or by spaces.
-Result<CommandLine> Split(CommandLine command, std::string_view line, std::string_view part,
-                          bool at_commas, std::size_t* wrong_at) {
+Result<CommandLine> SplitArguments(CommandLine command, std::string_view line,
+                                   std::string_view part, bool at_commas,
+                                   std::size_t* error_offset) {
   Scanner scanner(part);
-  const auto place = [&] { return static_cast<std::size_t>(scanner.rest().data() - line.data()); };
+  const auto position = [&] {
+    return static_cast<std::size_t>(scanner.rest().data() - line.data());
+  };
   scanner.SkipSpaces();
   for (bool more = !scanner.AtEnd(); more;) {
     scanner.SkipSpaces();
-    command.places.push_back(place());
+    command.offsets.push_back(position());
     Result<std::string> argument =
         at_commas ? TakeArgument(&scanner, IsComma, "a comma or the closing parenthesis")
                   : TakeArgument(&scanner, IsSpace, "a space");
     if (!argument.ok()) {
-      *wrong_at = place();
+      *error_offset = position();
       return argument.status();
     }
     command.arguments.push_back(std::move(argument).value());
@@ -206,46 +209,47 @@ Result<CommandLine> Split(CommandLine command, std::string_view line, std::strin
 
 }  // namespace
 
-bool SameWord(std::string_view a, std::string_view b) {
+bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) {
     return std::tolower(static_cast<unsigned char>(x)) ==
            std::tolower(static_cast<unsigned char>(y));
   });
 }
 
-bool CommandLine::Is(std::string_view name) const { return SameWord(word, name); }
+bool CommandLine::Is(std::string_view candidate) const { return EqualsIgnoreCase(name, candidate); }
 
-Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at) {
-  return Split({}, line, line, false, wrong_at);
+Result<CommandLine> ParseArguments(std::string_view line, std::size_t* error_offset) {
+  return SplitArguments({}, line, line, false, error_offset);
 }
 
-Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* wrong_at) {
-  std::size_t unwanted = 0;
-  wrong_at = wrong_at == nullptr ? &unwanted : wrong_at;
+Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* error_offset) {
+  std::size_t ignored = 0;
+  error_offset = error_offset == nullptr ? &ignored : error_offset;
   CommandLine command;
   if (text::IsComment(line)) {
     return command;
   }
   Scanner scanner(Trim(line));
-  command.word = scanner.TakeUntil([](char c) { return IsSpace(c) || c == '('; });
+  command.name = scanner.TakeUntil([](char c) { return IsSpace(c) || c == '('; });
   const std::string_view rest = scanner.TakeUntil([](char) { return false; });
-  const std::string_view behind = Trim(rest);
-  const bool space_only = std::any_of(kSpaceOnly.begin(), kSpaceOnly.end(),
-                                      [&](std::string_view name) { return command.Is(name); });
-  if (behind.empty() || behind.front() != '(' || (space_only && rest.front() != '(')) {
-    return Split(std::move(command), line, behind, false, wrong_at);
+  const std::string_view following = Trim(rest);
+  const bool is_key_command = std::any_of(kKeyCommands.begin(), kKeyCommands.end(),
+                                          [&](std::string_view name) { return command.Is(name); });
+  if (following.empty() || following.front() != '(' || (is_key_command && rest.front() != '(')) {
+    return SplitArguments(std::move(command), line, following, false, error_offset);
   }
-  if (behind.size() < 2 || behind.back() != ')') {
-    *wrong_at = line.size();
+  if (following.size() < 2 || following.back() != ')') {
+    *error_offset = line.size();
     return Status::Usage("the parenthesis is not closed; end the line with )");
   }
-  return Split(std::move(command), line, behind.substr(1, behind.size() - 2), true, wrong_at);
+  return SplitArguments(std::move(command), line, following.substr(1, following.size() - 2), true,
+                        error_offset);
 }
 
-std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last) {
+std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || number > last) {
+  if (text.empty() || error != std::errc() || end != text.data() + text.size() || number > max) {
     return std::nullopt;
   }
   return number;
@@ -261,7 +265,7 @@ Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& argumen
       if (text.empty()) {
         continue;  // "1, 3" typed with a space arrives as "1," and "3".
       }
-      text.remove_prefix(text.size() > 1 && SameWord(text.substr(0, 1), "P") ? 1 : 0);
+      text.remove_prefix(text.size() > 1 && EqualsIgnoreCase(text.substr(0, 1), "P") ? 1 : 0);
       const std::optional<std::uint64_t> id = ParseNumber(text, kMaxNodes);
       if (!id || *id == 0) {
         return Status::Usage(text::Quote(text) + " is no node; write a number from 1 to " +

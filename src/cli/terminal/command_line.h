@@ -10,7 +10,7 @@
 // - In the first form, the line's last parenthesis closes the list. A space may precede the opening
 //   parenthesis, except after put, get and del, whose keys may begin with a parenthesis.
 // - All bytes are allowed, and UTF-8 needs no quotes. An unquoted argument is rejected only if it
-//   begins with a curly quote or has an invisible character at either end (base/text/mistake.h).
+//   begins with a curly quote or has an invisible character at either end (base/text/input_error.h).
 // - A line that begins with # is a comment.
 
 #include <optional>
@@ -24,27 +24,27 @@
 namespace cairn::terminal {
 
 struct CommandLine {
-  std::string word;  ///< As typed; empty if the line is empty or a comment.
+  std::string name;  ///< As typed; empty if the line is empty or a comment.
   std::vector<std::string> arguments;
-  std::vector<std::size_t> places;  ///< Where each argument begins in the line.
+  std::vector<std::size_t> offsets;  ///< Where each argument begins in the line.
 
   /// Returns true if `name` equals `candidate`, ignoring case.
-  [[nodiscard]] bool Is(std::string_view name) const;
+  [[nodiscard]] bool Is(std::string_view candidate) const;
 };
 
 /// Returns kUsage if the line is malformed, and then stores the position in `error_offset`.
 [[nodiscard]] Result<CommandLine> ParseCommandLine(std::string_view line,
-                                                   std::size_t* wrong_at = nullptr);
+                                                   std::size_t* error_offset = nullptr);
 /// Like ParseCommandLine, for space-separated arguments without a command name.
-[[nodiscard]] Result<CommandLine> ParseWords(std::string_view line, std::size_t* wrong_at);
+[[nodiscard]] Result<CommandLine> ParseArguments(std::string_view line, std::size_t* error_offset);
 
 /// Parses all of `text` as a decimal number of at most `max`. Returns nullopt otherwise.
-[[nodiscard]] std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t last);
+[[nodiscard]] std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max);
 
 /// Parses node ids such as "2" or "P2". An argument may hold several ids, separated by commas or
 /// spaces. Returns kUsage if an id is invalid.
 [[nodiscard]] Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& arguments);
 
-[[nodiscard]] bool SameWord(std::string_view a, std::string_view b);
+[[nodiscard]] bool EqualsIgnoreCase(std::string_view a, std::string_view b);
 
 }  // namespace cairn::terminal

@@ -30,7 +30,7 @@ namespace {
 
 constexpr int kHistorySize = 1000;
 constexpr int kForegroundCheckMillis = 100;
-constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+constexpr std::size_t kReadChunkBytes = std::size_t{64} << 10;
 
 // The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
 termios original_mode{};
@@ -43,10 +43,10 @@ void UseUtf8() {
   }
 }
 
-std::size_t CommonLength(const std::string& a, const std::string& b) {
+std::size_t CommonPrefixLength(const std::string& a, const std::string& b) {
   std::size_t length = 0;
   while (length < std::min(a.size(), b.size()) &&
-         SameWord(a.substr(length, 1), b.substr(length, 1))) {
+         EqualsIgnoreCase(a.substr(length, 1), b.substr(length, 1))) {
     ++length;
   }
   return length;
@@ -85,9 +85,9 @@ ssize_t ReadInForeground(std::string* buffer) {
     // A blocking read would steal the shell's next keys if this job lost the terminal meanwhile.
     pollfd input = {STDIN_FILENO, POLLIN, 0};
     ::poll(&input, 1, -1);
-    const ssize_t got = ::read(STDIN_FILENO, buffer->data(), buffer->size());
-    if (got >= 0 || errno != EIO || !is_our_terminal) {
-      return got;
+    const ssize_t bytes_read = ::read(STDIN_FILENO, buffer->data(), buffer->size());
+    if (bytes_read >= 0 || errno != EIO || !is_our_terminal) {
+      return bytes_read;
     }
     ::poll(nullptr, 0, kForegroundCheckMillis);
   }
@@ -109,7 +109,7 @@ void BlockRedrawSignals() {
 Completion Complete(const std::string& start, const std::vector<std::string>& commands) {
   Completion completion;
   for (const std::string& command : commands) {
-    if (SameWord(command.substr(0, start.size()), start)) {
+    if (EqualsIgnoreCase(command.substr(0, start.size()), start)) {
       completion.choices.push_back(command);
     }
   }
@@ -118,7 +118,7 @@ Completion Complete(const std::string& start, const std::vector<std::string>& co
   }
   completion.text = completion.choices.front();
   for (const std::string& choice : completion.choices) {
-    completion.text.resize(CommonLength(completion.text, choice));
+    completion.text.resize(CommonPrefixLength(completion.text, choice));
   }
   if (completion.choices.size() == 1) {
     completion.text += completion.text.back() == '(' ? "" : " ";
@@ -133,33 +133,33 @@ struct LineEditor::Impl {
   // On a terminal.
   bool is_terminal = false;
   EditLine* edit = nullptr;  // Created for the first line.
-  History* past = nullptr;
+  History* line_history = nullptr;
   system::FileDescriptor redraw_signals;
   // From a pipe.
   text::LineReader reader;
   std::size_t number = 0;
   // Held by the thread that draws on the terminal. The thread that edits a line holds it, except
   // while it waits for a key.
-  std::mutex drawing;
-  bool waits_for_key = false;
+  std::mutex draw_mutex;
+  bool is_waiting_for_key = false;
   bool continued = false;  // SIGCONT has arrived since the last redraw.
   Status error;
 
   ~Impl() {
-    if (past != nullptr) {
-      history_end(past);
+    if (line_history != nullptr) {
+      history_end(line_history);
     }
     if (edit != nullptr) {
       el_end(edit);
     }
   }
 
-  static Impl* Of(EditLine* edit) {
+  static Impl* FromEditLine(EditLine* edit) {
     void* data = nullptr;
     el_get(edit, EL_CLIENTDATA, &data);
     return static_cast<Impl*>(data);
   }
-  static char* Prompt(EditLine* edit) { return Of(edit)->prompt.data(); }
+  static char* Prompt(EditLine* edit) { return FromEditLine(edit)->prompt.data(); }
 
   static unsigned char OnTab(EditLine* edit, int /*key*/) {
     const LineInfo* line = el_line(edit);
@@ -167,7 +167,7 @@ struct LineEditor::Impl {
     if (start.find_first_of(" (") != std::string::npos) {
       return CC_NORM;
     }
-    const Completion completion = Complete(start, Of(edit)->commands);
+    const Completion completion = Complete(start, FromEditLine(edit)->commands);
     if (completion.text != start) {
       el_deletestr(edit, static_cast<int>(start.size()));
       return el_insertstr(edit, completion.text.c_str()) == 0 ? CC_REFRESH : CC_ERROR;
@@ -186,14 +186,15 @@ struct LineEditor::Impl {
 
   /// Returns 1 for a character, 0 at the end of the input, -1 for an error.
   static int GetCharacter(EditLine* edit, wchar_t* character) {
-    Impl* impl = Of(edit);
+    Impl* impl = FromEditLine(edit);
     std::mbstate_t state{};
     for (;;) {
       impl->WaitForKey();
       char byte = 0;
-      const ssize_t got = ::read(STDIN_FILENO, &byte, 1);
-      if (got <= 0) {
-        return got < 0 && errno == EINTR ? GetCharacter(edit, character) : static_cast<int>(got);
+      const ssize_t bytes_read = ::read(STDIN_FILENO, &byte, 1);
+      if (bytes_read <= 0) {
+        return bytes_read < 0 && errno == EINTR ? GetCharacter(edit, character)
+                                                : static_cast<int>(bytes_read);
       }
       const std::size_t used = std::mbrtowc(character, &byte, 1, &state);
       if (used == static_cast<std::size_t>(-2)) {
@@ -214,11 +215,11 @@ struct LineEditor::Impl {
       // No signal announces that a running job has returned to the foreground, so poll for it.
       const bool in_background = IsInBackground();
       items[0].fd = in_background ? -1 : STDIN_FILENO;
-      waits_for_key = true;
-      drawing.unlock();
+      is_waiting_for_key = true;
+      draw_mutex.unlock();
       ::poll(items.data(), items.size(), in_background ? kForegroundCheckMillis : -1);
-      drawing.lock();
-      waits_for_key = false;
+      draw_mutex.lock();
+      is_waiting_for_key = false;
       RedrawAfterSignals();
     }
   }
@@ -278,10 +279,10 @@ struct LineEditor::Impl {
     redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
     el_set(edit, EL_BIND, "^I", "cairn-complete", nullptr);
-    past = history_init();
+    line_history = history_init();
     HistEvent event;
-    if (past != nullptr && history(past, &event, H_SETSIZE, kHistorySize) >= 0) {
-      el_set(edit, EL_HIST, history, past);
+    if (line_history != nullptr && history(line_history, &event, H_SETSIZE, kHistorySize) >= 0) {
+      el_set(edit, EL_HIST, history, line_history);
     }
   }
 
@@ -290,7 +291,7 @@ struct LineEditor::Impl {
     while (IsInBackground()) {
       ::poll(nullptr, 0, kForegroundCheckMillis);
     }
-    const std::lock_guard<std::mutex> lock(drawing);
+    const std::lock_guard<std::mutex> lock(draw_mutex);
     if (edit == nullptr) {
       Open();
     }
@@ -307,9 +308,9 @@ struct LineEditor::Impl {
       return std::nullopt;
     }
     std::string text(line, static_cast<std::size_t>(length));
-    if (text.find_first_not_of(" \t\r\n") != std::string::npos && past != nullptr) {
+    if (text.find_first_not_of(" \t\r\n") != std::string::npos && line_history != nullptr) {
       HistEvent event;
-      history(past, &event, H_ENTER, text.c_str());
+      history(line_history, &event, H_ENTER, text.c_str());
     }
     return text;
   }
@@ -324,10 +325,10 @@ struct LineEditor::Impl {
         error = reader.error();
         return std::nullopt;
       }
-      std::string piece(kPieceBytes, '\0');
-      const ssize_t got = ReadInForeground(&piece);
-      if (got >= 0) {
-        reader.Add({piece.data(), static_cast<std::size_t>(got)});
+      std::string chunk(kReadChunkBytes, '\0');
+      const ssize_t bytes_read = ReadInForeground(&chunk);
+      if (bytes_read >= 0) {
+        reader.Add({chunk.data(), static_cast<std::size_t>(bytes_read)});
       } else if (errno != EINTR) {
         error = Status::Other(std::strerror(errno));  // The line may be incomplete.
         return std::nullopt;
@@ -358,9 +359,9 @@ std::optional<std::string> LineEditor::Next() {
   return line;
 }
 
-void LineEditor::Beside(const std::function<void()>& write) {
-  const std::lock_guard<std::mutex> lock(impl_->drawing);
-  if (!impl_->waits_for_key || IsInBackground()) {
+void LineEditor::PrintAbovePrompt(const std::function<void()>& write) {
+  const std::lock_guard<std::mutex> lock(impl_->draw_mutex);
+  if (!impl_->is_waiting_for_key || IsInBackground()) {
     write();
     return;
   }

@@ -36,7 +36,7 @@ class LineEditor {
   std::optional<std::string> Next();
   /// Erases the prompt and the typed text, calls `write`, and redraws them below. Only calls
   /// `write` if no line is being edited, or in a background job. Thread-safe.
-  void Beside(const std::function<void()>& write);
+  void PrintAbovePrompt(const std::function<void()>& write);
   /// Returns the number of the last line from a pipe or a file, or 0 on a terminal.
   [[nodiscard]] std::size_t line_number() const;
   /// Returns why Next failed, or ok at the end of the input. The code is kUsage for a line that is

@@ -13,7 +13,7 @@
 #include "client/admin.h"
 #include "client/library/proofs.h"
 #include "client/library/types.h"
-#include "client/link/acquaintance.h"
+#include "client/link/cluster_pin.h"
 #include "client/member_change.h"
 #include "client/proof_client.h"
 #include "client/retention.h"
@@ -24,54 +24,56 @@
 namespace cairn {
 namespace {
 
-api::RangeCall RangeOf(const Client::Keys& keys) {
+api::RangeCall ToRangeCall(const Client::Keys& keys) {
   return {.from = keys.key, .to = keys.end.value_or(api::KeyAfter(keys.key))};
 }
 
 Client::Reply RangeReply(const cairn::Status& status, const client::RangeRead& read) {
-  Client::Reply reply = ReplyOf(status);
+  Client::Reply reply = ToPublicReply(status);
   reply.slot = read.slot;
   reply.revision = read.revision;
   return reply;
 }
 
-cairn::Status CheckLife(std::chrono::seconds life) {
-  return life.count() < api::kMinLeaseSeconds || life.count() > api::kMaxLeaseSeconds
+cairn::Status ValidateLeaseTtl(std::chrono::seconds ttl) {
+  return ttl.count() < api::kMinLeaseSeconds || ttl.count() > api::kMaxLeaseSeconds
              ? cairn::Status::Usage("the time to live of a lease must be between 1 s and 365 days")
              : cairn::Status::Ok();
 }
 
 /// Creates a lease with its own connections, and sets `lease` if `acquire` succeeds.
-Client::Reply Hold(const Client::Impl& impl, const Client::LeaseOptions& options,
-                   std::unique_ptr<Lease>* lease, const std::function<Status(Lease::Impl&)>& take) {
-  if (const Status wrong = CheckLife(options.life); !wrong.ok()) {
-    return ReplyOf(wrong);
+Client::Reply CreateLease(const Client::Impl& impl, const Client::LeaseOptions& options,
+                          std::unique_ptr<Lease>* lease,
+                          const std::function<Status(Lease::Impl&)>& acquire) {
+  if (const Status valid = ValidateLeaseTtl(options.life); !valid.ok()) {
+    return ToPublicReply(valid);
   }
-  auto held = std::make_unique<Lease::Impl>(impl.Another(), options.life, options.lost);
-  const Status status = take(*held);
+  auto held = std::make_unique<Lease::Impl>(impl.NewClient(), options.life, options.lost);
+  const Status status = acquire(*held);
   if (status.ok()) {
     *lease = std::make_unique<Lease>(std::move(held));
   }
-  return ReplyOf(status);
+  return ToPublicReply(status);
 }
 
 /// Without `timeout`, waits for the client's timeout.
-Client::Reply OrderChange(Client::Impl& impl, client::MemberOrder order,
-                          const Client::NodeAddress& address,
-                          std::optional<std::chrono::microseconds> patience) {
-  Result<MemberAddress> place = MemberAddressOf(address);
-  if (!place.ok()) {
-    return ReplyOf(place.status());
+Client::Reply ChangeMembersAndWait(Client::Impl& impl, client::MemberChangeRequest request,
+                                   const Client::NodeAddress& address,
+                                   std::optional<std::chrono::microseconds> timeout) {
+  Result<MemberAddress> member_address = ToInternalAddress(address);
+  if (!member_address.ok()) {
+    return ToPublicReply(member_address.status());
   }
-  order.address = std::move(place).value();
-  Client::Reply reply = Closed();
-  impl.Do([&](client::Client& client) {
+  request.address = std::move(member_address).value();
+  Client::Reply reply = ClosedReply();
+  impl.RunTask([&](client::Client& client) {
     const Micros began = client.environment().now();
-    const Micros longest = patience
-                               ? static_cast<Micros>(std::max<std::int64_t>(patience->count(), 0))
-                               : client.timeout();
-    const auto goes_on = [&] { return client.environment().now() - began < longest; };
-    reply = ReplyOf(client::ChangeMembers(client, order, {.goes_on = goes_on}).result);
+    const Micros max_wait = timeout
+                                ? static_cast<Micros>(std::max<std::int64_t>(timeout->count(), 0))
+                                : client.timeout();
+    const auto should_continue = [&] { return client.environment().now() - began < max_wait; };
+    reply = ToPublicReply(
+        client::ChangeMembers(client, request, {.should_continue = should_continue}).result);
   });
   reply.value.clear();
   return reply;
@@ -86,7 +88,7 @@ std::unique_ptr<Client> Client::Open(const Options& options, std::string* error)
     }
     return nullptr;
   };
-  const Result<std::string> path = config::FindClusterFileToAsk(options.cluster_file);
+  const Result<std::string> path = config::FindClusterFileForClient(options.cluster_file);
   if (!path.ok()) {
     return fail(path.status());
   }
@@ -108,7 +110,7 @@ std::unique_ptr<Client> Client::Open(const Options& options, std::string* error)
   client::Options inner;
   inner.timeout = static_cast<Micros>(options.timeout.count());
   inner.preferred = options.preferred_node;
-  client::Environment environment = client::RememberingEnvironment(cluster.value());
+  client::Environment environment = client::PersistentEnvironment(cluster.value());
   return std::make_unique<Client>(std::make_unique<Impl>(
       std::move(cluster).value(), inner, std::move(environment), options.spread_ranges));
 }
@@ -125,12 +127,12 @@ Client::Reply Client::Del(const std::string& key) {
 }
 
 Client::Reply Client::DelRange(const Keys& keys, std::uint64_t* deleted) {
-  Reply reply = Closed();
+  Reply reply = ClosedReply();
   std::uint64_t count = 0;
-  impl_->Do([&](client::Client& client) {
+  impl_->RunTask([&](client::Client& client) {
     ops::DeleteRange op(client.FreshSession(), {.keys = {keys.key, keys.end}},
                         client.PatientTerms());
-    reply = ReplyOf(client.Drive(op, [] { return true; }));
+    reply = ToPublicReply(client.Drive(op, [] { return true; }));
     reply.slot = op.answer().slot;
     reply.revision = op.answer().revision;
     count = op.deleted();
@@ -152,19 +154,20 @@ Client::TransactionReply Client::Transact(const Transaction& transaction) {
 std::future<Client::TransactionReply> Client::TransactAsync(const Transaction& transaction) {
   auto promise = std::make_shared<std::promise<TransactionReply>>();
   std::future<TransactionReply> future = promise->get_future();
-  impl_->Add({Op::kTxn, {}, api::EncodeTransaction(TransactionOf(transaction))},
-             [promise](Reply reply) {
-               const auto returned = api::DecodeResult(std::exchange(reply.value, {}));
-               TransactionReply done{std::move(reply), {}};
-               if (returned.ok()) {
-                 for (const api::TxnPart& part : returned->parts) {
-                   done.results.push_back({part.count, part.more, {}});
-                   std::ranges::transform(part.entries,
-                                          std::back_inserter(done.results.back().entries), EntryOf);
-                 }
-               }
-               promise->set_value(std::move(done));
-             });
+  impl_->Submit({Op::kTxn, {}, api::EncodeTransaction(ToInternalTransaction(transaction))},
+                [promise](Reply reply) {
+                  const auto returned = api::DecodeResult(std::exchange(reply.value, {}));
+                  TransactionReply done{std::move(reply), {}};
+                  if (returned.ok()) {
+                    for (const api::TxnPart& part : returned->parts) {
+                      done.results.push_back({part.count, part.more, {}});
+                      std::ranges::transform(part.entries,
+                                             std::back_inserter(done.results.back().entries),
+                                             ToPublicEntry);
+                    }
+                  }
+                  promise->set_value(std::move(done));
+                });
   return future;
 }
 
@@ -173,17 +176,17 @@ std::string Client::EndOfPrefix(const std::string& prefix) { return api::EndOfPr
 std::vector<Client::Reply> Client::Run(const std::vector<Operation>& operations) {
   std::vector<Reply> replies;
   replies.reserve(operations.size());
-  impl_->Do([&](client::Client& client) {
+  impl_->RunTask([&](client::Client& client) {
     std::vector<client::Operation> inner;
     inner.reserve(operations.size());
     for (const Operation& operation : operations) {
-      inner.push_back(OperationOf(operation));
+      inner.push_back(ToInternalOperation(operation));
     }
     for (client::OperationResult& result : client.Run(inner)) {
-      replies.push_back(ReplyOf(std::move(result)));
+      replies.push_back(ToPublicReply(std::move(result)));
     }
   });
-  replies.resize(operations.size(), Closed());
+  replies.resize(operations.size(), ClosedReply());
   return replies;
 }
 
@@ -195,7 +198,7 @@ std::future<Client::Reply> Client::RunAsync(Operation operation) {
 }
 
 void Client::RunAsync(Operation operation, std::function<void(Reply)> done) {
-  impl_->Add(OperationOf(std::move(operation)), std::move(done));
+  impl_->Submit(ToInternalOperation(std::move(operation)), std::move(done));
 }
 
 Client::Reply Client::Retain(const Policy& policy) {
@@ -203,88 +206,92 @@ Client::Reply Client::Retain(const Policy& policy) {
   const RetentionPolicy inner{static_cast<RetentionPolicy::Kind>(policy.kind),
                               static_cast<std::uint64_t>(policy.period.count()),
                               policy.drop_hashes};
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) { reply = ReplyOf(client::SetPolicy(client, inner)); });
+  Reply reply = ClosedReply();
+  impl_->RunTask(
+      [&](client::Client& client) { reply = ToPublicReply(client::SetPolicy(client, inner)); });
   reply.value.clear();
   return reply;
 }
 
 Client::Reply Client::ReadPolicy(Policy* policy) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    const Result<RetentionPolicy> read = client::AskPolicy(client);
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    const Result<RetentionPolicy> read = client::GetPolicy(client);
     if (read.ok()) {
       *policy = {static_cast<Policy::Kind>(read->kind), std::chrono::seconds(read->seconds),
                  read->drop_hashes};
     }
-    reply = ReplyOf(read.status());
+    reply = ToPublicReply(read.status());
   });
   return reply;
 }
 
 Client::Reply Client::Prune(std::chrono::microseconds patience) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client::Prune(client,
-                                  static_cast<Micros>(std::max<std::int64_t>(patience.count(), 0)),
-                                  [](const std::string&) {}));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(
+        client::Prune(client, static_cast<Micros>(std::max<std::int64_t>(patience.count(), 0)),
+                      [](const std::string&) {}));
   });
   reply.value.clear();
   return reply;
 }
 
 Client::Reply Client::ListMembers(Membership* membership) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    client::Roll roll;
-    reply = ReplyOf(client::AwaitRoll(client, &roll));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    client::MembershipView view;
+    reply = ToPublicReply(client::AwaitMembership(client, &view));
     if (reply.ok()) {
-      *membership = MembershipOf(roll);
-      reply.leader = roll.leader;
+      *membership = ToPublicMembership(view);
+      reply.leader = view.leader;
     }
   });
   return reply;
 }
 
 Client::Reply Client::AddMember(unsigned node, const NodeAddress& address, bool learner) {
-  return OrderChange(
-      *impl_,
-      {.kind = client::MemberOrder::Kind::kAdd, .node = node, .learner = learner, .waits = false},
-      address, std::nullopt);
+  return ChangeMembersAndWait(*impl_,
+                              {.kind = client::MemberChangeRequest::Kind::kAdd,
+                               .node = node,
+                               .learner = learner,
+                               .wait = false},
+                              address, std::nullopt);
 }
 
 Client::Reply Client::PromoteMember(unsigned node, std::chrono::microseconds patience) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kPromote, .node = node}, {},
-                     patience);
+  return ChangeMembersAndWait(
+      *impl_, {.kind = client::MemberChangeRequest::Kind::kPromote, .node = node}, {}, patience);
 }
 
 Client::Reply Client::UpdateMember(unsigned node, const NodeAddress& address) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kUpdate, .node = node}, address,
-                     std::nullopt);
+  return ChangeMembersAndWait(*impl_,
+                              {.kind = client::MemberChangeRequest::Kind::kUpdate, .node = node},
+                              address, std::nullopt);
 }
 
 Client::Reply Client::RemoveMember(unsigned node, std::chrono::microseconds patience) {
-  return OrderChange(*impl_, {.kind = client::MemberOrder::Kind::kRemove, .node = node}, {},
-                     patience);
+  return ChangeMembersAndWait(
+      *impl_, {.kind = client::MemberChangeRequest::Kind::kRemove, .node = node}, {}, patience);
 }
 
 std::vector<Client::NodeStatus> Client::Status() {
-  std::vector<NodeStatus> all;
-  impl_->Do([&all](client::Client& client) {
+  std::vector<NodeStatus> statuses;
+  impl_->RunTask([&statuses](client::Client& client) {
     for (const client::NodeReport& report : client.StatusOfAll()) {
-      all.push_back(StatusOf(report));
+      statuses.push_back(ToPublicStatus(report));
     }
   });
-  return all;
+  return statuses;
 }
 
 Client::Reply Client::Chain(unsigned node, std::uint64_t first, std::uint64_t last,
                             const std::function<void(const Block&)>& visit) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client::ReadChain(
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(client::ReadChain(
         client, node, first, last,
-        [&](const cairn::Block& block, Slot decided) { visit(BlockOf(block, decided)); }));
+        [&](const cairn::Block& block, Slot decided) { visit(ToPublicBlock(block, decided)); }));
   });
   return reply;
 }
@@ -296,29 +303,30 @@ Client::Reply Client::Range(const std::string& first, const std::string& end,
 
 Client::Reply Client::Range(const Keys& keys, const RangeOptions& options,
                             const std::function<void(const Entry&)>& visit) {
-  api::RangeCall range = RangeOf(keys);
+  api::RangeCall range = ToRangeCall(keys);
   range.limit = options.limit;
   range.keys_only = options.keys_only;
   if (options.revision != 0) {
     range.view = api::View::kAt;
     range.revision = options.revision;
   }
-  const auto show = [&visit](const api::Entry& entry) { visit(EntryOf(entry)); };
-  Reply reply = Closed();
-  impl_->Read([&](client::Client& client) {
+  const auto visit_entry = [&visit](const api::Entry& entry) { visit(ToPublicEntry(entry)); };
+  Reply reply = ClosedReply();
+  impl_->RunReadTask([&](client::Client& client) {
     client::RangeRead read;
-    const cairn::Status status = options.descending ? client.RangeDescending(range, 0, show, &read)
-                                                    : client.Range(range, 0, show, &read);
+    const cairn::Status status = options.descending
+                                     ? client.RangeDescending(range, 0, visit_entry, &read)
+                                     : client.Range(range, 0, visit_entry, &read);
     reply = RangeReply(status, read);
   });
   return reply;
 }
 
 Client::Reply Client::Count(const Keys& keys, std::uint64_t* count) {
-  api::RangeCall range = RangeOf(keys);
+  api::RangeCall range = ToRangeCall(keys);
   range.count_only = true;
-  Reply reply = Closed();
-  impl_->Read([&](client::Client& client) {
+  Reply reply = ClosedReply();
+  impl_->RunReadTask([&](client::Client& client) {
     client::RangeRead read;
     const cairn::Status status = client.Range(range, 0, [](const api::Entry&) {}, &read);
     *count = read.count;
@@ -329,10 +337,10 @@ Client::Reply Client::Count(const Keys& keys, std::uint64_t* count) {
 
 Client::Reply Client::History(const std::string& key, std::uint64_t limit,
                               const std::function<void(const Entry&)>& visit) {
-  Reply reply = Closed();
-  impl_->Read([&](client::Client& client) {
-    reply = ReplyOf(client.History(
-        key, limit, [&visit](const api::Entry& version) { visit(EntryOf(version)); }));
+  Reply reply = ClosedReply();
+  impl_->RunReadTask([&](client::Client& client) {
+    reply = ToPublicReply(client.History(
+        key, limit, [&visit](const api::Entry& version) { visit(ToPublicEntry(version)); }));
   });
   return reply;
 }
@@ -341,22 +349,22 @@ Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
                            std::vector<std::optional<Entry>>* previous) {
   changes->clear();
   std::vector<std::optional<Entry>> replaced;
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    api::RangeCall range = RangeOf(watch->keys);
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    api::RangeCall range = ToRangeCall(watch->keys);
     range.revision = watch->revision;
-    range.place = watch->skip;
-    range.goes_on = watch->begun;
+    range.change_offset = watch->skip;
+    range.is_continuation = watch->begun;
     range.with_previous = previous != nullptr;
     const client::OperationResult result = client.NextChanges(&range);
     for (const api::Entry& entry : result.range.previous) {
-      replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(EntryOf(entry)));
+      replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(ToPublicEntry(entry)));
     }
     watch->revision = range.revision;
-    watch->skip = range.place;
-    watch->begun = range.goes_on;
-    std::ranges::transform(result.range.entries, std::back_inserter(*changes), EntryOf);
-    reply = ReplyOf(result);
+    watch->skip = range.change_offset;
+    watch->begun = range.is_continuation;
+    std::ranges::transform(result.range.entries, std::back_inserter(*changes), ToPublicEntry);
+    reply = ToPublicReply(result);
   });
   if (previous != nullptr) {
     *previous = std::move(replaced);
@@ -371,33 +379,33 @@ bool Lease::held() const { return impl_->held(); }
 std::uint64_t Lease::token() const { return impl_->token(); }
 
 Client::Reply Client::HoldLease(const LeaseOptions& options, std::unique_ptr<Lease>* lease) {
-  return Hold(*impl_, options, lease, [](Lease::Impl& held) { return held.Grant(); });
+  return CreateLease(*impl_, options, lease, [](Lease::Impl& held) { return held.Grant(); });
 }
 
 Client::Reply Client::Lock(const std::string& name, std::chrono::microseconds patience,
                            const LeaseOptions& options, std::unique_ptr<Lease>* lock) {
-  return Hold(*impl_, options, lock, [&](Lease::Impl& held) {
+  return CreateLease(*impl_, options, lock, [&](Lease::Impl& held) {
     return held.Lock(name, static_cast<Micros>(std::max<std::int64_t>(patience.count(), 1)));
   });
 }
 
 Client::Reply Client::GrantLease(std::chrono::seconds life, std::uint64_t* lease) {
-  if (const cairn::Status wrong = CheckLife(life); !wrong.ok()) {
-    return ReplyOf(wrong);
+  if (const cairn::Status valid = ValidateLeaseTtl(life); !valid.ok()) {
+    return ToPublicReply(valid);
   }
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
     *lease = client.NewLeaseId();
-    reply = ReplyOf(client.Do(
+    reply = ToPublicReply(client.Do(
         {Op::kLease, {}, api::EncodeGrant({*lease, static_cast<std::uint32_t>(life.count())})}));
   });
   return reply;
 }
 
 Client::Reply Client::KeepAlive(std::uint64_t lease) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.AskLease({lease, true}));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(client.AskLease({lease, true}));
     const std::string answer = std::exchange(reply.value, {});
     if (reply.ok() && api::DecodeLeases(answer).empty()) {
       reply.outcome = Outcome::kNoLease;
@@ -409,35 +417,35 @@ Client::Reply Client::KeepAlive(std::uint64_t lease) {
 
 Client::Reply Client::Leases(std::vector<LeaseState>* leases) {
   leases->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.AskLease({}));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(client.AskLease({}));
     for (const api::LeaseState& lease : api::DecodeLeases(std::exchange(reply.value, {}))) {
-      leases->push_back(
-          {lease.id, std::chrono::seconds(lease.seconds), std::chrono::microseconds(lease.left)});
+      leases->push_back({lease.id, std::chrono::seconds(lease.seconds),
+                         std::chrono::microseconds(lease.remaining)});
     }
   });
   return reply;
 }
 
 Client::Reply Client::EndLease(std::uint64_t lease) {
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
   });
   return reply;
 }
 
 Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
   receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    reply = ReplyOf(client.Put(key, value));
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    reply = ToPublicReply(client.Put(key, value));
     if (reply.ok()) {
-      const auto met =
-          client::ProofClient(&client, {}, impl_->no_outcome).Receipt(client.last_write());
-      *receipt = met.ok() ? chain::FormatProof(met->proof) : "";
-      reply.message = met.status().message();
+      const auto checked =
+          client::ProofClient(&client, {}, impl_->no_outcome).GetReceipt(client.last_write());
+      *receipt = checked.ok() ? chain::FormatProof(checked->proof) : "";
+      reply.message = checked.status().message();
     }
   });
   return reply;
@@ -445,7 +453,7 @@ Client::Reply Client::Put(const std::string& key, const std::string& value, std:
 
 void Client::OmitOutcomes(bool omit) { impl_->no_outcome = omit; }
 
-void Client::ShowWholeRequests(bool show) { impl_->whole_requests = show; }
+void Client::ShowWholeRequests(bool visit_entry) { impl_->whole_requests = visit_entry; }
 
 Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
   return ReceiptAt(key, 0, receipt);
@@ -454,16 +462,16 @@ Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
 Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
                                 std::string* receipt) {
   receipt->clear();
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
-    const auto met =
-        client::ProofClient(&client, {}, impl_->no_outcome).ReceiptAt(key, revision, false);
-    chain::Proof proof = met.ok() ? met->proof : chain::Proof();
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
+    const auto checked =
+        client::ProofClient(&client, {}, impl_->no_outcome).GetReceiptAt(key, revision, false);
+    chain::Proof proof = checked.ok() ? checked->proof : chain::Proof();
     if (!impl_->whole_requests) {
       chain::HideOtherValues(key, &proof);
     }
-    *receipt = met.ok() ? chain::FormatProof(proof) : "";
-    reply = ReplyOf(met.status());
+    *receipt = checked.ok() ? chain::FormatProof(proof) : "";
+    reply = ToPublicReply(checked.status());
   });
   return reply;
 }
@@ -471,11 +479,11 @@ Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
 Client::Reply Client::ProveKey(const std::string& key, std::uint64_t revision, std::string* proof) {
   proof->clear();
   if (const cairn::Status valid = api::CheckKey(key); !valid.ok()) {
-    return ReplyOf(valid);
+    return ToPublicReply(valid);
   }
-  Reply reply = Closed();
+  Reply reply = ClosedReply();
   std::vector<std::string> parts;
-  impl_->Do([&](client::Client& client) {
+  impl_->RunTask([&](client::Client& client) {
     reply = ProveEntries(&client, {key, api::KeyAfter(key), revision}, &parts);
   });
   *proof = parts.empty() ? "" : parts.front();
@@ -486,10 +494,10 @@ Client::Reply Client::ProvePrefix(const std::string& prefix, std::uint64_t revis
                                   std::vector<std::string>* parts) {
   parts->clear();
   if (prefix.size() > kMaxKeyBytes) {
-    return ReplyOf(api::CheckKey(prefix));
+    return ToPublicReply(api::CheckKey(prefix));
   }
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) {
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) {
     reply = ProveEntries(&client, {prefix, api::EndOfPrefix(prefix), revision}, parts);
   });
   return reply;
@@ -499,12 +507,12 @@ Client::Reply Client::ProveChanges(const std::string& prefix, std::uint64_t firs
                                    std::uint64_t last, std::vector<std::string>* parts) {
   parts->clear();
   if (prefix.size() > kMaxKeyBytes) {
-    return ReplyOf(api::CheckKey(prefix));
+    return ToPublicReply(api::CheckKey(prefix));
   }
   const api::EntriesQuery query{
-      prefix, api::EndOfPrefix(prefix), last, /*hash_only=*/false, /*of_changes=*/true, first};
-  Reply reply = Closed();
-  impl_->Do([&](client::Client& client) { reply = ProveEntries(&client, query, parts); });
+      prefix, api::EndOfPrefix(prefix), last, /*hash_only=*/false, /*is_history=*/true, first};
+  Reply reply = ClosedReply();
+  impl_->RunTask([&](client::Client& client) { reply = ProveEntries(&client, query, parts); });
   return reply;
 }
 
@@ -512,7 +520,7 @@ Client::Reply Client::CheckChanges(const std::vector<std::string>& parts,
                                    const std::string& cluster_key,
                                    const std::vector<std::string>& recoveries,
                                    ProvenChanges* changes) {
-  return ReadChanges(parts, cluster_key, recoveries, changes);
+  return VerifyChanges(parts, cluster_key, recoveries, changes);
 }
 
 Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
@@ -522,19 +530,19 @@ Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string
 
 Client::Reply Client::CheckReceipt(const std::string& receipt, const std::string& cluster_key,
                                    const std::vector<std::string>& recoveries, Proven* proven) {
-  return ReadReceipt(receipt, cluster_key, recoveries, proven);
+  return VerifyReceipt(receipt, cluster_key, recoveries, proven);
 }
 
 Client::Reply Client::CheckOutcome(const std::string& receipt, const std::string& cluster_key,
                                    const std::vector<std::string>& recoveries,
                                    ProvenOutcome* outcome) {
-  return ReadOutcome(receipt, cluster_key, recoveries, outcome);
+  return VerifyOutcome(receipt, cluster_key, recoveries, outcome);
 }
 
 Client::Reply Client::CheckEntries(const std::string& proof, const std::string& cluster_key,
                                    const std::vector<std::string>& recoveries,
                                    ProvenEntries* entries) {
-  return ReadEntries(proof, cluster_key, recoveries, entries);
+  return VerifyEntries(proof, cluster_key, recoveries, entries);
 }
 
 Client::Reply Client::CheckDemands(const std::vector<std::string>& parts,

@@ -5,7 +5,7 @@
 
 #include "client/cairn/client.h"
 #include "client/library/worker.h"
-#include "client/recipes/held_lease.h"
+#include "client/recipes/background_lease_keeper.h"
 
 namespace cairn {
 
@@ -17,9 +17,9 @@ class Client::Impl : public client::Worker {
   std::atomic<bool> whole_requests = false;
 };
 
-class Lease::Impl : public client::HeldLease {
+class Lease::Impl : public client::BackgroundLeaseKeeper {
  public:
-  using HeldLease::HeldLease;
+  using BackgroundLeaseKeeper::BackgroundLeaseKeeper;
 };
 
 }  // namespace cairn

@@ -15,19 +15,21 @@ namespace cairn {
                                          std::vector<std::string>* parts);
 
 /// These implement Client::CheckReceipt, CheckOutcome, CheckEntries, CheckChanges and CheckDemands.
-[[nodiscard]] Client::Reply ReadReceipt(const std::string& receipt, const std::string& cluster_key,
-                                        const std::vector<std::string>& recoveries,
-                                        Client::Proven* proven);
-[[nodiscard]] Client::Reply ReadOutcome(const std::string& receipt, const std::string& cluster_key,
-                                        const std::vector<std::string>& recoveries,
-                                        Client::ProvenOutcome* outcome);
-[[nodiscard]] Client::Reply ReadEntries(const std::string& proof, const std::string& cluster_key,
-                                        const std::vector<std::string>& recoveries,
-                                        Client::ProvenEntries* entries);
-[[nodiscard]] Client::Reply ReadChanges(const std::vector<std::string>& parts,
-                                        const std::string& cluster_key,
-                                        const std::vector<std::string>& recoveries,
-                                        Client::ProvenChanges* changes);
+[[nodiscard]] Client::Reply VerifyReceipt(const std::string& receipt,
+                                          const std::string& cluster_key,
+                                          const std::vector<std::string>& recoveries,
+                                          Client::Proven* proven);
+[[nodiscard]] Client::Reply VerifyOutcome(const std::string& receipt,
+                                          const std::string& cluster_key,
+                                          const std::vector<std::string>& recoveries,
+                                          Client::ProvenOutcome* outcome);
+[[nodiscard]] Client::Reply VerifyEntries(const std::string& proof, const std::string& cluster_key,
+                                          const std::vector<std::string>& recoveries,
+                                          Client::ProvenEntries* entries);
+[[nodiscard]] Client::Reply VerifyChanges(const std::vector<std::string>& parts,
+                                          const std::string& cluster_key,
+                                          const std::vector<std::string>& recoveries,
+                                          Client::ProvenChanges* changes);
 [[nodiscard]] Client::Reply VerifyDemands(const std::vector<std::string>& parts,
                                           const std::string& cluster_key,
                                           const std::vector<std::string>& recoveries,

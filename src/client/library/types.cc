@@ -12,7 +12,7 @@ namespace {
 
 using Outcome = Client::Outcome;
 
-Outcome OutcomeOf(Code code) {
+Outcome ToPublicOutcome(Code code) {
   switch (code) {
     case Code::kOk:
       return Outcome::kOk;
@@ -45,7 +45,7 @@ Outcome OutcomeOf(Code code) {
   }
 }
 
-api::Compare CompareOf(const Client::Compare& compare) {
+api::Compare ToInternalCompare(const Client::Compare& compare) {
   return {.keys = {compare.keys.key, compare.keys.end},
           .field = static_cast<api::Compare::Field>(compare.field),
           .relation = static_cast<api::Compare::Relation>(compare.relation),
@@ -53,7 +53,7 @@ api::Compare CompareOf(const Client::Compare& compare) {
           .number = compare.number};
 }
 
-std::vector<api::TxnOperation> StepsOf(const std::vector<Client::Step>& steps) {
+std::vector<api::TxnOperation> ToInternalSteps(const std::vector<Client::Step>& steps) {
   using Kind = Client::Operation::Kind;
   std::vector<api::TxnOperation> operations;
   for (const Client::Step& step : steps) {
@@ -77,21 +77,24 @@ std::vector<api::TxnOperation> StepsOf(const std::vector<Client::Step>& steps) {
 
 }  // namespace
 
-Client::Reply ReplyOf(client::OperationResult result) {
-  return {OutcomeOf(result.code),  std::move(result.message),
-          std::move(result.value), result.slot,
-          result.leader,           result.revision};
+Client::Reply ToPublicReply(client::OperationResult result) {
+  return {ToPublicOutcome(result.code),
+          std::move(result.message),
+          std::move(result.value),
+          result.slot,
+          result.leader,
+          result.revision};
 }
 
-Client::Reply ReplyOf(const cairn::Status& status) {
-  return {OutcomeOf(status.code()), status.message(), {}, 0, 0};
+Client::Reply ToPublicReply(const cairn::Status& status) {
+  return {ToPublicOutcome(status.code()), status.message(), {}, 0, 0};
 }
 
-Client::Reply Closed() {
+Client::Reply ClosedReply() {
   return {Outcome::kUnavailable, "the client was closed before this was sent", {}, 0, 0};
 }
 
-client::Operation OperationOf(Client::Operation operation) {
+client::Operation ToInternalOperation(Client::Operation operation) {
   using From = Client::Operation::Kind;
   return {operation.kind == From::kPut   ? std::optional(Op::kPut)
           : operation.kind == From::kDel ? std::optional(Op::kDel)
@@ -99,22 +102,22 @@ client::Operation OperationOf(Client::Operation operation) {
           std::move(operation.key), std::move(operation.value)};
 }
 
-Client::Entry EntryOf(const api::Entry& entry) {
+Client::Entry ToPublicEntry(const api::Entry& entry) {
   return {entry.key,     entry.value,   entry.slot,  entry.revision,
           entry.created, entry.version, entry.lease, entry.time};
 }
 
-api::Transaction TransactionOf(const Client::Transaction& transaction) {
+api::Transaction ToInternalTransaction(const Client::Transaction& transaction) {
   api::Transaction inner{.compares = {},
-                         .then = StepsOf(transaction.then),
-                         .otherwise = StepsOf(transaction.otherwise)};
+                         .then = ToInternalSteps(transaction.then),
+                         .otherwise = ToInternalSteps(transaction.otherwise)};
   for (const Client::Compare& compare : transaction.compares) {
-    inner.compares.push_back(CompareOf(compare));
+    inner.compares.push_back(ToInternalCompare(compare));
   }
   return inner;
 }
 
-Client::NodeStatus StatusOf(const client::NodeReport& report) {
+Client::NodeStatus ToPublicStatus(const client::NodeReport& report) {
   Client::NodeStatus status;
   status.node = report.node;
   status.message = report.reason;
@@ -130,24 +133,24 @@ Client::NodeStatus StatusOf(const client::NodeReport& report) {
   return status;
 }
 
-Client::Membership MembershipOf(const client::Roll& roll) {
-  Client::Membership membership{.bears = static_cast<unsigned>(roll.CountSpare()),
-                                .change_open = roll.table.open,
-                                .waits = roll.waits};
-  for (const client::MemberState& state : roll.members) {
+Client::Membership ToPublicMembership(const client::MembershipView& view) {
+  Client::Membership membership{.bears = static_cast<unsigned>(view.CountTolerableFailures()),
+                                .change_open = view.table.change_pending,
+                                .waits = view.waiting_for};
+  for (const client::MemberState& state : view.members) {
     const MemberAddress& at = state.member.address;
     membership.members.push_back(
         {.node = state.member.id,
-         .role = std::string(NameOfRole(state.member.role)),
+         .role = std::string(MemberRoleName(state.member.role)),
          .address = {at.host, at.client_port, at.peer_port, at.http_port, at.etcd_port,
-                     at.key == LinkKey{} ? "" : keys::PublicKey{at.key}.Text()},
+                     at.key == LinkKey{} ? "" : keys::PublicKey{at.key}.ToBase64()},
          .connected = state.connected,
          .behind = state.behind});
   }
   return membership;
 }
 
-Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address) {
+Result<MemberAddress> ToInternalAddress(const Client::NodeAddress& address) {
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(address.key);
   if (!key && !address.key.empty()) {
     return Status::Usage(
@@ -160,19 +163,19 @@ Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address) {
                        address.http_port, address.etcd_port,   key ? key->bytes : LinkKey{}};
 }
 
-Client::Block::Request RequestOf(const Request& request) {
+Client::Block::Request ToPublicRequest(const Request& request) {
   return {api::NameOf(request.op), request.key, request.value, request.client, request.sequence};
 }
 
-Client::Block BlockOf(const cairn::Block& block, Slot decided) {
-  Client::Block shown;
-  shown.slot = block.slot();
-  shown.hash = block.hash.Hex();
-  shown.previous = block.header.parent.Hex();
-  shown.time = block.header.time;
-  shown.decided = block.slot() <= decided;
-  std::ranges::transform(block.requests, std::back_inserter(shown.requests), RequestOf);
-  return shown;
+Client::Block ToPublicBlock(const cairn::Block& block, Slot decided) {
+  Client::Block result;
+  result.slot = block.slot();
+  result.hash = block.hash.Hex();
+  result.previous = block.header.parent.Hex();
+  result.time = block.header.time;
+  result.decided = block.slot() <= decided;
+  std::ranges::transform(block.requests, std::back_inserter(result.requests), ToPublicRequest);
+  return result;
 }
 
 }  // namespace cairn

@@ -3,22 +3,22 @@
 
 #include "api/transaction.h"
 #include "client/cairn/client.h"
-#include "client/roll.h"
+#include "client/membership_view.h"
 
 namespace cairn {
 
-[[nodiscard]] Client::Reply ReplyOf(client::OperationResult result);
-[[nodiscard]] Client::Reply ReplyOf(const Status& status);
+[[nodiscard]] Client::Reply ToPublicReply(client::OperationResult result);
+[[nodiscard]] Client::Reply ToPublicReply(const Status& status);
 /// Returns the reply for an operation that was not sent because the client was closed.
-[[nodiscard]] Client::Reply Closed();
-[[nodiscard]] client::Operation OperationOf(Client::Operation operation);
-[[nodiscard]] Client::Entry EntryOf(const api::Entry& entry);
-[[nodiscard]] api::Transaction TransactionOf(const Client::Transaction& transaction);
-[[nodiscard]] Client::NodeStatus StatusOf(const client::NodeReport& report);
-[[nodiscard]] Client::Membership MembershipOf(const client::Roll& roll);
+[[nodiscard]] Client::Reply ClosedReply();
+[[nodiscard]] client::Operation ToInternalOperation(Client::Operation operation);
+[[nodiscard]] Client::Entry ToPublicEntry(const api::Entry& entry);
+[[nodiscard]] api::Transaction ToInternalTransaction(const Client::Transaction& transaction);
+[[nodiscard]] Client::NodeStatus ToPublicStatus(const client::NodeReport& report);
+[[nodiscard]] Client::Membership ToPublicMembership(const client::MembershipView& view);
 /// Returns kUsage if the key is malformed or the host name is too long.
-[[nodiscard]] Result<MemberAddress> MemberAddressOf(const Client::NodeAddress& address);
-[[nodiscard]] Client::Block::Request RequestOf(const Request& request);
-[[nodiscard]] Client::Block BlockOf(const Block& block, Slot decided);
+[[nodiscard]] Result<MemberAddress> ToInternalAddress(const Client::NodeAddress& address);
+[[nodiscard]] Client::Block::Request ToPublicRequest(const Request& request);
+[[nodiscard]] Client::Block ToPublicBlock(const Block& block, Slot decided);
 
 }  // namespace cairn

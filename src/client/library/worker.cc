@@ -9,7 +9,7 @@
 namespace cairn::client {
 namespace {
 
-constexpr std::size_t kMostInRun = 4096;
+constexpr std::size_t kMaxJobsPerBatch = 4096;
 
 }  // namespace
 
@@ -19,40 +19,40 @@ Worker::Worker(config::Cluster cluster, Options options, Environment environment
       spread_ranges_(spread_ranges),
       environment_(std::move(environment)),
       client_(std::move(cluster), options_, environment_),
-      thread_([this] { Work(); }) {}
+      thread_([this] { Loop(); }) {}
 
 Worker::~Worker() {
-  std::deque<Job> left;
+  std::deque<Job> cancelled;
   {
     const std::lock_guard lock(mutex_);
     closed_ = true;
-    left = std::exchange(jobs_, {});
+    cancelled = std::exchange(jobs_, {});
   }
-  news_.notify_all();
+  wakeup_.notify_all();
   thread_.join();
-  for (Job& job : left) {
-    job.task ? job.skip() : job.done(Closed());
+  for (Job& job : cancelled) {
+    job.task ? job.cancel() : job.done(ClosedReply());
   }
 }
 
-void Worker::Add(Operation operation, std::function<void(cairn::Client::Reply)> done) {
+void Worker::Submit(Operation operation, std::function<void(cairn::Client::Reply)> done) {
   const std::size_t bytes = operation.key.size() + operation.value.size();
   std::unique_lock lock(mutex_);
-  if (closed_ || jobs_.size() >= kMaxQueuedRequests || bytes_ + bytes > kMaxQueuedBytes) {
+  if (closed_ || jobs_.size() >= kMaxQueuedRequests || queued_bytes_ + bytes > kMaxQueuedBytes) {
     const bool closed = closed_;
     lock.unlock();
-    done(closed ? Closed()
-                : ReplyOf(Status::Unavailable(
+    done(closed ? ClosedReply()
+                : ToPublicReply(Status::Unavailable(
                       "too many operations of this client are queued; nothing was sent")));
     return;
   }
-  bytes_ += bytes;
+  queued_bytes_ += bytes;
   jobs_.push_back({std::move(operation), std::move(done), nullptr, nullptr});
   lock.unlock();
-  news_.notify_one();
+  wakeup_.notify_one();
 }
 
-bool Worker::Do(const std::function<void(Client&)>& task) {
+bool Worker::RunTask(const std::function<void(Client&)>& task) {
   std::promise<bool> done;
   {
     const std::lock_guard lock(mutex_);
@@ -67,51 +67,51 @@ bool Worker::Do(const std::function<void(Client&)>& task) {
                      },
                      [&] { done.set_value(false); }});
   }
-  news_.notify_one();
+  wakeup_.notify_one();
   return done.get_future().get();
 }
 
-bool Worker::Read(const std::function<void(Client&)>& task) {
-  return Do([&](Client& client) {
+bool Worker::RunReadTask(const std::function<void(Client&)>& task) {
+  return RunTask([&](Client& client) {
     if (!spread_ranges_) {
       return task(client);
     }
     const std::vector<config::NodeAddress> nodes = client.nodes();
-    client.Prefer(nodes[reads_++ % nodes.size()].id);
+    client.Prefer(nodes[read_count_++ % nodes.size()].id);
     task(client);
     client.Prefer(options_.preferred);
   });
 }
 
-void Worker::Work() {
+void Worker::Loop() {
   for (;;) {
-    std::deque<Job> jobs = Take();
+    std::deque<Job> jobs = TakeJobs();
     if (jobs.empty()) {
       return;
     }
     if (jobs.front().task) {
       jobs.front().task();
     } else {
-      RunAll(std::move(jobs));
+      RunBatch(std::move(jobs));
     }
   }
 }
 
-std::deque<Worker::Job> Worker::Take() {
+std::deque<Worker::Job> Worker::TakeJobs() {
   std::unique_lock lock(mutex_);
-  news_.wait(lock, [this] { return closed_ || !jobs_.empty(); });
+  wakeup_.wait(lock, [this] { return closed_ || !jobs_.empty(); });
   std::deque<Job> taken;
-  while (!jobs_.empty() && taken.size() < kMostInRun && (taken.empty() || !taken.back().task) &&
-         (taken.empty() || !jobs_.front().task)) {
+  while (!jobs_.empty() && taken.size() < kMaxJobsPerBatch &&
+         (taken.empty() || !taken.back().task) && (taken.empty() || !jobs_.front().task)) {
     const Operation& operation = jobs_.front().operation;
-    bytes_ -= operation.key.size() + operation.value.size();
+    queued_bytes_ -= operation.key.size() + operation.value.size();
     taken.push_back(std::move(jobs_.front()));
     jobs_.pop_front();
   }
   return taken;
 }
 
-void Worker::RunAll(std::deque<Job> jobs) {
+void Worker::RunBatch(std::deque<Job> jobs) {
   std::vector<Operation> operations;
   operations.reserve(jobs.size());
   for (Job& job : jobs) {
@@ -119,7 +119,7 @@ void Worker::RunAll(std::deque<Job> jobs) {
   }
   std::vector<OperationResult> results = client_.Run(operations);
   for (std::size_t i = 0; i < jobs.size(); ++i) {
-    jobs[i].done(ReplyOf(std::move(results[i])));
+    jobs[i].done(ToPublicReply(std::move(results[i])));
   }
 }
 

@@ -48,7 +48,7 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
   } else if (refusal == Refusal::kOwnKey) {
     answer.code = Code::kDenied;
     answer.message = "the node at " + endpoint + " does not know this client's key " +
-                     keys->own.public_key.Text() +
+                     keys->own.public_key.ToBase64() +
                      "; it must be in a [[client]] table of the nodes' cluster file";
   } else if (refusal == Refusal::kServerKey) {
     answer.code = Code::kIntegrity;
@@ -67,7 +67,7 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
 /// Stands for a reply whose call is not known.
 api::ClientReply StandInFor(const Status& failure) {
   api::ClientReply reply;
-  reply.body = api::AnswerOf(failure);
+  reply.body = api::AnswerFromStatus(failure);
   return reply;
 }
 
@@ -187,7 +187,7 @@ struct ClientLink::Impl {
     dialed = address;
     socket = std::move(dealer).value();
     descriptor = net::DescriptorOf(socket);
-    bell.Disturbed();
+    bell.Invalidate();
     waits_since.reset();
     const std::lock_guard lock(context->impl_->mutex);
     context->impl_->watches.insert(&*watch);
@@ -237,7 +237,7 @@ struct ClientLink::Impl {
     if (closed.empty() || dialed.empty()) {
       return;
     }
-    bell.Disturbed();
+    bell.Invalidate();
     while (!closed.empty() && net::TrySend(socket, closed.front().frame)) {
       closed_calls -= closed.front().ids.size();
       closed.pop_front();
@@ -291,25 +291,25 @@ struct ClientLink::Impl {
       return !dropped.empty();
     }
     const bool has_calls = unsent() > 0;
-    if (has_calls || !bell.tells()) {
+    if (has_calls || !bell.is_armed()) {
       const net::SocketEvents now = net::EventsOf(socket);
-      bell.Looked(now.can_receive);
+      bell.OnChecked(now.can_receive);
       if (has_calls && now.can_send) {
         return true;
       }
     }
-    return decoder.left() > 0 || !bell.tells();
+    return decoder.left() > 0 || !bell.is_armed();
   }
 
   // False if there is no message. An invalid frame leaves nothing in the decoder.
   bool Receive() {
     opened = Status::Ok();
-    if (dialed.empty() || bell.TakeSilence()) {
+    if (dialed.empty() || bell.ConsumeIdle()) {
       return false;
     }
     zmq::message_t frame;
     const bool found = net::TryReceive(socket, frame);
-    bell.Looked(found);
+    bell.OnChecked(found);
     if (!found) {
       return false;
     }
@@ -412,7 +412,7 @@ bool ClientLink::Connected() {
   }
   impl_->Flush();
   const net::SocketEvents now = net::EventsOf(impl_->socket);
-  impl_->bell.Looked(now.can_receive);
+  impl_->bell.OnChecked(now.can_receive);
   return now.can_send;
 }
 
@@ -446,7 +446,7 @@ void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
   // A signal ends the wait early, which the caller must expect anyway.
   (void)ppoll(items.data(), items.size(), &limit, nullptr);
   for (std::size_t i = 0; i < links.size(); ++i) {
-    links[i]->impl_->bell.Waited(items[i].revents != 0);
+    links[i]->impl_->bell.OnWaited(items[i].revents != 0);
   }
 }
 

@@ -10,7 +10,7 @@ namespace cairn::client {
 namespace {
 
 /// How long to wait for the connection to a single node, which may not be running.
-constexpr Micros kConnectTime = 1'000'000;
+constexpr Micros kDirectConnectTimeout = 1'000'000;
 
 }  // namespace
 
@@ -18,7 +18,7 @@ Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool 
                                     const Options& options, const Environment& environment) {
   const Micros began = environment.now();
   const Micros deadline = began + options.timeout;
-  Micros connect_timeout = std::min(kConnectTime, options.timeout);
+  Micros connect_timeout = std::min(kDirectConnectTimeout, options.timeout);
   Micros sent_at = began;
   std::set<std::uint64_t> sent;
   for (Micros now = began; now < deadline; now = environment.now()) {
@@ -28,7 +28,8 @@ Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool 
         sent_at = now;
       }
     }
-    const std::optional<api::ClientReply> reply = link.Receive(std::min(deadline, now + kSlice));
+    const std::optional<api::ClientReply> reply =
+        link.Receive(std::min(deadline, now + kConnectionCheckInterval));
     if (reply && (reply->id == 0 || sent.count(reply->id) > 0)) {
       Status sender = link.CheckSender(*reply);
       return sender.ok() ? Result<api::ReplyBody>(reply->body) : std::move(sender);

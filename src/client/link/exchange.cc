@@ -37,7 +37,7 @@ OperationResult Exchange::RunCall(const std::string& name, const api::CallBody& 
   }
   // The timeout may have cut short one more try at the node whose refusal explains the failure.
   if (silent_.contains(item.refused_by) && links_->at(item.refused_by).Connected() &&
-      !item.sent().Doubtful()) {
+      !item.sent().IsInDoubt()) {
     silent_.erase(item.refused_by);
   }
   const Micros began = deadline_ - options_.timeout;
@@ -57,7 +57,7 @@ std::string Exchange::TimeoutText(Micros took) const {
             " connected but did not complete the request" + (dead.empty() ? "" : "; ");
   }
   nodes += dead.empty() ? "" : text::NodesText(dead) + " did not answer";
-  return (nodes.empty() ? "tried " + text::NodesText(route_.asked()) + " for "
+  return (nodes.empty() ? "tried " + text::NodesText(route_.tried()) + " for "
                         : nodes + " within ") +
          text::SecondsText(took);
 }
@@ -77,10 +77,10 @@ std::vector<OperationResult> Exchange::RunBatch(const std::vector<Operation>& op
     waiting_.insert(0);
   }
   for (const Operation& operation : operations) {
-    std::optional<api::RangeCall> read_only = ReadOnlyCallOf(operation);
+    std::optional<api::RangeCall> read_only = AsReadOnlyCall(operation);
     items.push_back({&operation, operation.write && !read_only});
     items.back().read_only = std::move(read_only);
-    if (auto wrong = Unsent(Check(operation))) {
+    if (auto wrong = NotSentError(ValidateOperation(operation))) {
       items.back().settled = true;
       items.back().result = *std::move(wrong);
     } else {
@@ -107,7 +107,7 @@ void Exchange::Run(std::span<Item> items) {
   items_ = items;
   unsettled_ = static_cast<std::size_t>(std::ranges::count(items, false, &Item::settled));
   deadline_ = Now() + options_.timeout;
-  FollowMembers(environment_, view_, links_);
+  UpdateLinks(environment_, view_, links_);
   NodeId node = route_.First();
   links_->at(node).AskForMembers();
   while (!Over() && Now() < deadline_ && WorthAsking()) {
@@ -115,15 +115,15 @@ void Exchange::Run(std::span<Item> items) {
     const Micros began = Now();
     Ask(link);
     // A node that has failed may have a new key or address, which the members know.
-    if (!Over() || route_.asked().size() > 1) {
-      link.AwaitMembers(deadline_, HelloTime(options_), Receiver(link));
-      FollowMembers(environment_, view_, links_);
+    if (!Over() || route_.tried().size() > 1) {
+      link.AwaitMembers(deadline_, HelloTimeout(options_), Receiver(link));
+      UpdateLinks(environment_, view_, links_);
     }
-    const bool follow = route_.Usable(hint_);
+    const bool follow = route_.IsUsable(hint_);
     node = route_.Next(node, hint_);
     // A broken connection says nothing about the other nodes, so the next one is asked at once.
-    if (!Over() && !follow && !(route_.Usable(node) && link.IsBroken())) {
-      pause_ = NextPause(pause_);
+    if (!Over() && !follow && !(route_.IsUsable(node) && link.IsBroken())) {
+      pause_ = NextBackoff(pause_);
       // For a single call, the time spent on this node counts toward the pause.
       link.Listen(std::min(deadline_, (IsBatch() ? Now() : began) + pause_), Receiver(link));
     }
@@ -137,7 +137,7 @@ void Exchange::Run(std::span<Item> items) {
 
 /// Sends the unsettled requests to one node. Requests without an answer go to the next node.
 void Exchange::Ask(Link& link) {
-  route_.Asked(link.node());
+  route_.MarkTried(link.node());
   hint_ = 0;
   refuses_ = false;
   // A command's outcome depends on whether the Welcome names a leader. A broken connection would put a write in doubt.
@@ -206,9 +206,9 @@ bool Exchange::Take(Link& link, const api::ClientReply& reply) {
 
 bool Exchange::Item::Settles(const api::Answer& answer) {
   if (!write) {
-    return tracker.Settles(answer);
+    return tracker.RecordAnswer(answer);
   }
-  write->Take(answer);
+  write->OnReply(answer);
   return write->ended();
 }
 
@@ -216,10 +216,10 @@ void Exchange::TakeAnswer(NodeId node, std::size_t index, const api::Answer& ans
   Item& item = items_[index];
   if (item.Settles(answer)) {
     view_->Learn(node, answer);
-    return Settle(node, index, ResultOf(answer));
+    return Settle(node, index, ToOperationResult(answer));
   }
-  if (view_->Unlearn(answer)) {
-    DropWaitingCalls(links_);
+  if (view_->LowerDecidedSlot(answer)) {
+    DropQueuedCalls(links_);
   }
   refuses_ = true;
   refused_ = true;
@@ -243,7 +243,7 @@ void Exchange::Settle(NodeId node, std::size_t index, OperationResult result) {
   item.result.node = node;
   if (IsBatch()) {
     item.write.reset();
-    Explain(*item.operation, &item.result);
+    SetResultMessage(*item.operation, &item.result);
     waiting_.erase(index);
     deadline_ = Now() + options_.timeout;
     pause_ = 0;
@@ -254,31 +254,33 @@ void Exchange::Settle(NodeId node, std::size_t index, OperationResult result) {
 /// Returns the result of a request that no node has settled. `why` ends the list of reasons.
 OperationResult Exchange::GiveUp(const Item& item, const std::string& name,
                                  const std::string& why) const {
-  if (const Status* hopeless = route_.Hopeless(); hopeless != nullptr && !item.sent().Doubtful()) {
-    return ResultOf(*hopeless);
+  if (const Status* hopeless = route_.PermanentRefusal();
+      hopeless != nullptr && !item.sent().IsInDoubt()) {
+    return ToOperationResult(*hopeless);
   }
-  OperationResult result =
-      TimedOut(item.sent(), item.is_write, name,
-               (item.reason.empty() ? "" : item.reason + "; ") + route_.Refusals() + why);
+  OperationResult result = TimeoutResult(
+      item.sent(), item.is_write, name,
+      (item.reason.empty() ? "" : item.reason + "; ") + route_.DescribeRefusals() + why);
   result.reason = item.is_write ? result.reason : item.reason_code;
   return result;
 }
 
 bool Exchange::TooLateToSend(const Item& item) const {
-  return refused_ && item.is_write && !item.sent().Doubtful() && Now() + kRefusalTime > deadline_;
+  return refused_ && item.is_write && !item.sent().IsInDoubt() &&
+         Now() + kMaxRefusalDelay > deadline_;
 }
 
 /// Returns true if some request can still be executed, or is a write with an unknown outcome.
 bool Exchange::WorthAsking() const {
-  const bool hopeless = route_.Hopeless() != nullptr;
+  const bool hopeless = route_.PermanentRefusal() != nullptr;
   return std::ranges::any_of(items_, [&](const Item& item) {
-    return !item.settled && (hopeless ? item.sent().Doubtful() : !TooLateToSend(item));
+    return !item.settled && (hopeless ? item.sent().IsInDoubt() : !TooLateToSend(item));
   });
 }
 
 /// Sends the single call and waits for the answer. Returns false if the node does not answer.
 bool Exchange::SendCall(Link& link) {
-  if (prepare_ && !items_[0].tracker.Doubtful()) {
+  if (prepare_ && !items_[0].tracker.IsInDoubt()) {
     prepare_();
   }
   const Result<std::uint64_t> id = link.Send(*call_);
@@ -286,7 +288,7 @@ bool Exchange::SendCall(Link& link) {
     return false;
   }
   const Transmission sent{link.node(), id.value()};
-  items_[0].tracker.Sent();
+  items_[0].tracker.RecordSent();
   transmissions_[sent] = 0;
   const auto* const write = std::get_if<api::Write>(call_);
   const std::size_t bytes = write == nullptr ? 0 : write->request.value.size();
@@ -309,7 +311,7 @@ bool Exchange::SendBatch(Link& link) {
     if (in_flight_.empty()) {
       break;  // it has refused all operations
     }
-    if (const auto reply = link.Receive(Now() + kSlice)) {
+    if (const auto reply = link.Receive(Now() + kConnectionCheckInterval)) {
       heard = std::holds_alternative<api::Welcome>(reply->body) ? heard : Now();
       Take(link, *reply);
     } else if (Now() >= link.RetryAt(heard, options_.try_timeout, bytes_in_flight_) ||
@@ -353,19 +355,19 @@ bool Exchange::Number(std::size_t index) {
     return true;
   }
   if (!item.write) {
-    item.write = std::make_unique<ops::Write>(session_, RequestOf(*item.operation));
+    item.write = std::make_unique<ops::Write>(session_, ToRequest(*item.operation));
   }
-  return (!fences_ || index == 0 || items_[0].settled) && item.write->Number(Now());
+  return (!fences_ || index == 0 || items_[0].settled) && item.write->AssignSequence(Now());
 }
 
 Result<std::uint64_t> Exchange::Send(Link& link, Item& item) {
   if (!item.write) {
     return item.read_only ? link.Send(*item.read_only) : link.Send(api::Read{item.operation->key});
   }
-  item.write->Stamp(view_->decided);
+  item.write->StampBase(view_->decided);
   Result<std::uint64_t> id = link.Send(item.write->call());
   if (id.ok()) {
-    item.write->Sent(Now());
+    item.write->OnSent(Now());
   }
   return id;
 }

@@ -7,7 +7,7 @@
 // not waited for. A retransmission has the same client and sequence, so a write is applied at most
 // once (R10).
 //
-// outcome_tracker.h describes what is known of a write after the timeout. Once a node has refused a
+// outcome.h describes what is known of a write after the timeout. Once a node has refused a
 // request, a write that is surely not applied is held back if too little time is left for a node to
 // refuse it. So its outcome stays certain.
 
@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "api/ops/write.h"
-#include "client/link/outcome_tracker.h"
+#include "client/link/outcome.h"
 #include "client/link/route.h"
 #include "client/operation.h"
 #include "client/options.h"

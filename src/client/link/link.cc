@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/link/outcome_tracker.h"
+#include "client/link/outcome.h"
 #include "client/link/wait_times.h"
 
 namespace cairn::client {
@@ -78,7 +78,7 @@ void Link::NoteDropped(const api::ClientReply& reply) {
   // The answer to a call from before the last Hello may be out of date.
   if (reply.id >= hello_.value_or(0)) {
     greeted_ = false;
-    refusal_ = RefusalOf(std::get<api::Answer>(reply.body));
+    refusal_ = RefusalStatus(std::get<api::Answer>(reply.body));
   }
 }
 
@@ -104,7 +104,7 @@ void Link::Note(const api::ClientReply& reply) {
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (answer != nullptr && reply.id == hello_) {
-    refusal_ = RefusalOf(*answer);
+    refusal_ = RefusalStatus(*answer);
   }
   if (const auto* welcome = std::get_if<api::Welcome>(&reply.body)) {
     refusal_ = CheckWelcome(address_, *welcome);
@@ -176,7 +176,7 @@ void Link::Close() {
 void Link::Greet(const Options& options, Micros until, const Take& take) {
   LeaveFailedAddress();
   const Micros began = environment_->now();
-  const Micros hello_until = began + HelloTime(options) + round_trip_.value_or(0);
+  const Micros hello_until = began + HelloTimeout(options) + round_trip_.value_or(0);
   bool sent = false;
   bool enough = false;
   refusal_ = Status::Ok();
@@ -184,7 +184,7 @@ void Link::Greet(const Options& options, Micros until, const Take& take) {
        now = environment_->now()) {
     // The handshake with a distant node takes several round trips.
     const Micros progress_at = was_greeted_ ? 0 : ProgressAt().value_or(0);
-    const bool is_connecting = progress_at != 0 && now < progress_at + 2 * HelloTime(options);
+    const bool is_connecting = progress_at != 0 && now < progress_at + 2 * HelloTimeout(options);
     // A connection that broke is being made again in the background: other nodes answer sooner.
     const bool is_late =
         now >= hello_until || (now >= began + options.connect_timeout && !Connected());
@@ -197,7 +197,7 @@ void Link::Greet(const Options& options, Micros until, const Take& take) {
         sent = true;
       }
     }
-    if (const auto reply = Receive(std::min(until, now + kSlice))) {
+    if (const auto reply = Receive(std::min(until, now + kConnectionCheckInterval))) {
       enough = take(*reply);
     }
   }
@@ -214,7 +214,7 @@ void Link::Silent() {
 bool Link::IsQuiet() const { return environment_->now() < quiet_until_; }
 
 void Link::AskForMembers() {
-  const Slot known = view_->members ? view_->members->table.changed : 0;
+  const Slot known = view_->members ? view_->members->table.changed_slot : 0;
   if (members_at_ == 0 || members_at_ == known || members_at_ == asked_at_) {
     return;
   }
@@ -268,7 +268,7 @@ bool Link::LeaveFailedAddress() {
     return false;
   }
   const bool has_failed =
-      IsLasting(refusal_) ||
+      IsPermanentRefusal(refusal_) ||
       (environment_->now() >= RetryAt(opened_at_, kTurnOfAnAddress) && !Connected());
   return has_failed && TryOtherAddress();
 }

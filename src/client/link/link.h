@@ -39,7 +39,7 @@ class Link {
   /// True if the last reply answers a call that was not sent, because this node and the client do not accept
   /// each other's keys. Another node may still execute the request.
   [[nodiscard]] bool was_dropped() const { return was_dropped_; }
-  /// Not ok if the reply is not from the node that was asked (outcome_tracker.h).
+  /// Not ok if the reply is not from the node that was asked (outcome.h).
   [[nodiscard]] Status CheckSender(const api::ClientReply& reply) const;
   /// Passes replies to `take` until the time `until`, or until `take` returns true. Replies that
   /// have already come are passed on even if no time is left.

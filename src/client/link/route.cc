@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text/text.h"
-#include "client/link/outcome_tracker.h"
+#include "client/link/outcome.h"
 #include "config/host.h"
 #include "config/members_file.h"
 
@@ -20,15 +20,16 @@ bool IsWorthAsking(const Link& link) { return link.is_member() && !link.IsQuiet(
 
 }  // namespace
 
-void FollowMembers(const Environment* environment, ClusterView* view, Links* links) {
+void UpdateLinks(const Environment* environment, ClusterView* view, Links* links) {
   if (!std::exchange(view->has_new_members, false) || !view->members) {
     return;
   }
-  const config::Cluster& file = *view->file;
+  const config::Cluster& file = *view->cluster_file;
   const Members& table = view->members->table;
-  for (config::NodeAddress& node : config::NodesOf(table, file)) {
-    if (const config::NodeAddress* const own = config::OverridingEntry(table, node.id, file)) {
-      node = *own;
+  for (config::NodeAddress& node : config::ResolveNodes(table, file)) {
+    if (const config::NodeAddress* const overriding =
+            config::OverridingEntry(table, node.id, file)) {
+      node = *overriding;
     }
     if (!file.has_keys()) {
       node.key.reset();
@@ -37,18 +38,18 @@ void FollowMembers(const Environment* environment, ClusterView* view, Links* lin
       Link& link = links->try_emplace(node.id, node, environment, view).first->second;
       const config::NodeAddress* const listed = file.Find(node.id);
       const bool is_retired =
-          listed != nullptr && listed->key && table.IsRetired(listed->key->bytes);
+          listed != nullptr && listed->key && table.IsRetiredKey(listed->key->bytes);
       link.Follow(node, is_retired ? nullptr : listed);
     }
   }
-  const bool reaches_one = std::ranges::any_of(
-      table.all, [links](const Member& member) { return links->contains(member.id); });
+  const bool has_reachable_member = std::ranges::any_of(
+      table.entries, [links](const Member& member) { return links->contains(member.id); });
   for (auto& [node, link] : *links) {
-    link.SetMember(!reaches_one || table.Find(node) != nullptr);
+    link.SetMember(!has_reachable_member || table.Find(node) != nullptr);
   }
 }
 
-void DropWaitingCalls(Links* links) {
+void DropQueuedCalls(Links* links) {
   for (auto& [node, link] : *links) {
     if (!link.Connected()) {
       link.Close();
@@ -56,14 +57,14 @@ void DropWaitingCalls(Links* links) {
   }
 }
 
-bool RunsElsewhere(const api::StatusReport& report, const Member& member) {
-  const MemberAddress& runs = report.listens;
-  return !runs.host.empty() &&
-         (runs.host != member.address.host || runs.client_port != member.address.client_port);
+bool RunsAtOtherAddress(const api::StatusReport& report, const Member& member) {
+  const MemberAddress& actual = report.listens;
+  return !actual.host.empty() &&
+         (actual.host != member.address.host || actual.client_port != member.address.client_port);
 }
 
-NodeId NextStart(const Options& options, const Links& links, NodeId first,
-                 const OperationResult& last) {
+NodeId NextPreferredNode(const Options& options, const Links& links, NodeId first,
+                         const OperationResult& last) {
   if (last.code == Code::kUnavailable && !options.only_preferred) {
     const auto next = links.upper_bound(first);
     return (next == links.end() ? links.begin() : next)->first;
@@ -73,62 +74,64 @@ NodeId NextStart(const Options& options, const Links& links, NodeId first,
 
 Route::Route(const Options& options, const Links* links, const ClusterView* view)
     : preferred_(options.preferred),
-      only_(options.only_preferred ? options.preferred : 0),
+      only_node_(options.only_preferred ? options.preferred : 0),
       links_(links),
       view_(view) {}
 
 NodeId Route::First() const {
-  if (only_ != 0) {
-    return only_;
+  if (only_node_ != 0) {
+    return only_node_;
   }
-  for (const NodeId node : {preferred_, view_->leader, view_->good}) {
-    if (Usable(node) && links_->at(node).is_member()) {
+  for (const NodeId node : {preferred_, view_->leader, view_->last_good_node}) {
+    if (IsUsable(node) && links_->at(node).is_member()) {
       return node;
     }
   }
-  return InTurn(preferred_ != 0 ? preferred_ : view_->good, IsWorthAsking);
+  return NextMatching(preferred_ != 0 ? preferred_ : view_->last_good_node, IsWorthAsking);
 }
 
 NodeId Route::Next(NodeId last, NodeId hint) {
-  if (only_ != 0) {
-    return only_;
+  if (only_node_ != 0) {
+    return only_node_;
   }
-  if (Usable(hint)) {
+  if (IsUsable(hint)) {
     return hint;
   }
-  const auto is_due = [this](const Link& link) { return link.is_member() && Usable(link.node()); };
-  const NodeId next = InTurn(last, is_due);
+  const auto is_due = [this](const Link& link) {
+    return link.is_member() && IsUsable(link.node());
+  };
+  const NodeId next = NextMatching(last, is_due);
   if (is_due(links_->at(next))) {
     return next;
   }
-  round_.clear();
-  return InTurn(last, IsWorthAsking);
+  tried_this_round_.clear();
+  return NextMatching(last, IsWorthAsking);
 }
 
 /// Returns the first usable node after `last`, with `last` itself as the final candidate; if none
 /// is usable, the node after `last`.
-NodeId Route::InTurn(NodeId last, const std::function<bool(const Link&)>& usable) const {
-  auto place = links_->upper_bound(last);
+NodeId Route::NextMatching(NodeId last, const std::function<bool(const Link&)>& usable) const {
+  auto it = links_->upper_bound(last);
   NodeId fallback = 0;
-  for (std::size_t i = 0; i < links_->size(); ++i, ++place) {
-    if (place == links_->end()) {
-      place = links_->begin();
+  for (std::size_t i = 0; i < links_->size(); ++i, ++it) {
+    if (it == links_->end()) {
+      it = links_->begin();
     }
-    if (usable(place->second)) {
-      return place->first;
+    if (usable(it->second)) {
+      return it->first;
     }
-    fallback = fallback == 0 ? place->first : fallback;
+    fallback = fallback == 0 ? it->first : fallback;
   }
   return fallback;
 }
 
-const Status* Route::Hopeless() const {
+const Status* Route::PermanentRefusal() const {
   const Status* reason = nullptr;
   for (const auto& [node, link] : *links_) {
-    if (only_ != 0 ? node != only_ : !link.is_member()) {
+    if (only_node_ != 0 ? node != only_node_ : !link.is_member()) {
       continue;
     }
-    if (asked_.count(node) == 0 || !IsLasting(link.refusal())) {
+    if (tried_.count(node) == 0 || !IsPermanentRefusal(link.refusal())) {
       return nullptr;
     }
     reason = reason == nullptr || node == preferred_ ? &link.refusal() : reason;
@@ -136,9 +139,9 @@ const Status* Route::Hopeless() const {
   return reason;
 }
 
-std::string Route::Refusals() const {
+std::string Route::DescribeRefusals() const {
   std::map<std::string, std::set<NodeId>> by_reason;
-  for (const NodeId node : asked_) {
+  for (const NodeId node : tried_) {
     if (const Status& refusal = links_->at(node).refusal(); !refusal.ok()) {
       by_reason[refusal.message()].insert(node);
     }
@@ -151,10 +154,10 @@ std::string Route::Refusals() const {
   return text;
 }
 
-bool Route::Usable(NodeId node) const {
-  const auto place = links_->find(node);
-  return place != links_->end() && (only_ == 0 || node == only_) && round_.count(node) == 0 &&
-         !place->second.IsQuiet();
+bool Route::IsUsable(NodeId node) const {
+  const auto it = links_->find(node);
+  return it != links_->end() && (only_node_ == 0 || node == only_node_) &&
+         tried_this_round_.count(node) == 0 && !it->second.IsQuiet();
 }
 
 }  // namespace cairn::client

@@ -44,7 +44,8 @@ void ShareMembers(Environment* environment) {
   environment->keep_members = [shared](const KnownMembers& members) {
     const std::lock_guard lock(shared->mutex);
     const std::optional<KnownMembers>& known = shared->known;
-    if (!known || known->era != members.era || known->table.changed < members.table.changed) {
+    if (!known || known->era != members.era ||
+        known->table.changed_slot < members.table.changed_slot) {
       shared->known = members;
     }
   };

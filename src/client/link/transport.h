@@ -47,12 +47,12 @@ struct Environment {
   /// end early. `connect` must have created all of them.
   std::function<void(const std::vector<Transport*>& transports, Micros until)> wait;
 
-  /// The hash of block 1 (acquaintance.h), if it is known from earlier, and the function that
+  /// The hash of block 1 (cluster_pin.h), if it is known from earlier, and the function that
   /// stores it once it becomes known. Not set: nothing is stored.
   std::optional<Hash> formed = std::nullopt;
   std::string kept_at = {};
   std::function<void(const Hash& formed)> keep = {};
-  /// Where heads of clusters are remembered (client/head_memory.h); empty: nowhere.
+  /// Where heads of clusters are remembered (client/head_store.h); empty: nowhere.
   std::string heads_at = {};
   std::optional<EarlierCluster> earlier = std::nullopt;  ///< Only while `formed` is not known.
   /// Clients with copies of one environment pass the table of members on to later ones, which may find

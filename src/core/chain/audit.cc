@@ -9,7 +9,7 @@
 namespace cairn::chain {
 namespace {
 
-ListSummary SummaryOf(const ProvenList& list) {
+ListSummary SummarizeList(const VerifiedList& list) {
   ListSummary summary{list.slot, {}};
   for (const auto& [node, signer] : list.signers) {
     summary.nodes.push_back(node);
@@ -17,15 +17,16 @@ ListSummary SummaryOf(const ProvenList& list) {
   return summary;
 }
 
-std::string NewAuditAdvice(const ProvenList& recovery) {
+std::string NewAuditAdvice(const VerifiedList& recovery) {
   return "; if your operator confirms the recovery " +
          FormatRecovery({recovery.slot, recovery.hash}) +
          ", verify a new head with that value as --accept-recovery, and start a new audit after it";
 }
 
-Status CheckNoRestore(const ProvenList& base, const Proven& proven) {
-  for (const ProvenList& list : proven.lists) {
-    if (list.accepted && list.shares_block && (list.slot > base.slot || list.time > base.time)) {
+Status CheckNoRestore(const VerifiedList& baseline, const VerifiedProof& verified) {
+  for (const VerifiedList& list : verified.lists) {
+    if (list.accepted && list.shares_block &&
+        (list.slot > baseline.slot || list.time > baseline.time)) {
       return Status::Integrity("the cluster was restored to slot " + std::to_string(list.slot - 1) +
                                " since the file that you have kept, according to this proof" +
                                NewAuditAdvice(list));
@@ -34,7 +35,7 @@ Status CheckNoRestore(const ProvenList& base, const Proven& proven) {
   return Status::Ok();
 }
 
-Status NotConfirmed(const ProvenList& trusted, const ProvenList& list) {
+Status UnconfirmedListError(const VerifiedList& trusted, const VerifiedList& list) {
   return Status::Integrity("no majority of the keys of slot " + std::to_string(trusted.slot) +
                            " confirms the keys of slot " + std::to_string(list.slot) +
                            (list.accepted ? ", as after `cairn key recover`" + NewAuditAdvice(list)
@@ -43,35 +44,36 @@ Status NotConfirmed(const ProvenList& trusted, const ProvenList& list) {
 }
 
 /// Checks rule A2.
-Status CheckLists(const ProvenList& base, const Proof& proof, Proven* proven) {
-  std::vector<ProvenList>& lists = proven->lists;
-  const auto own = std::ranges::lower_bound(lists, base.slot, {}, &ProvenList::slot);
+Status CheckLists(const VerifiedList& baseline, const Proof& proof, VerifiedProof* verified) {
+  std::vector<VerifiedList>& lists = verified->lists;
+  const auto first_list = std::ranges::lower_bound(lists, baseline.slot, {}, &VerifiedList::slot);
   // A version 2 list names only changed keys, so after a gap the same block can yield other keys.
   const auto key_of = [](const auto& signer) { return std::pair(signer.first, signer.second.key); };
-  if (own == lists.end() || own->hash != base.hash ||
-      !std::ranges::equal(own->signers, base.signers, {}, key_of, key_of)) {
-    return Status::Integrity("it lacks the keys of slot " + std::to_string(base.slot) +
+  if (first_list == lists.end() || first_list->hash != baseline.hash ||
+      !std::ranges::equal(first_list->signers, baseline.signers, {}, key_of, key_of)) {
+    return Status::Integrity("it lacks the keys of slot " + std::to_string(baseline.slot) +
                              ", which you trust: it may be forged with retired keys; get a new "
                              "proof with --after");
   }
-  auto trusted = own;
-  for (auto list = own + 1; list != lists.end(); ++list) {
+  auto trusted = first_list;
+  for (auto list = first_list + 1; list != lists.end(); ++list) {
     const auto before = list - 1;
     bool is_confirmed = list->previous == before->slot;
-    if (before == own || list->leg != before->leg) {
+    if (before == first_list || list->leg != before->leg) {
       trusted = before;
       const bool is_last = list->leg + 1 == proof.legs.size();
-      const Result<SignedHead> head = OpenHead(is_last ? proof.head : proof.legs[list->leg].head,
-                                               proven->head.head.origin, trusted->signers);
+      const Result<SignedHead> head =
+          VerifyHeadSignatures(is_last ? proof.head : proof.legs[list->leg].head,
+                               verified->head.head.origin, trusted->signers);
       is_confirmed = is_confirmed && head.ok() && CheckQuorum(head.value(), trusted->signers).ok();
     }
     if (!is_confirmed) {
-      return NotConfirmed(*trusted, *list);
+      return UnconfirmedListError(*trusted, *list);
     }
     list->accepted = false;
-    std::optional<ListSummary>& smallest = proven->continued->smallest;
+    std::optional<ListSummary>& smallest = verified->continuation->smallest_list;
     if (!smallest || list->signers.size() < smallest->nodes.size()) {
-      smallest = SummaryOf(*list);
+      smallest = SummarizeList(*list);
     }
   }
   return Status::Ok();
@@ -79,48 +81,49 @@ Status CheckLists(const ProvenList& base, const Proof& proof, Proven* proven) {
 
 }  // namespace
 
-Audit::Audit(Trusted trusted) : trusted_(std::move(trusted)) {
-  const Head& head = trusted_.kept->head.head;
-  const ProvenList& list = trusted_.kept->lists.back();
-  Continuation continued{head.size, SummaryOf(list)};
-  for (const ProvenList& each : trusted_.kept->lists) {
-    continued.recovery = each.accepted ? Recovery(each.slot, each.hash) : continued.recovery;
+Audit::Audit(TrustAnchors trusted) : trusted_(std::move(trusted)) {
+  const Head& head = trusted_.kept_proof->head.head;
+  const VerifiedList& list = trusted_.kept_proof->lists.back();
+  Continuation continuation{head.size, SummarizeList(list)};
+  for (const VerifiedList& each : trusted_.kept_proof->lists) {
+    continuation.recovery =
+        each.accepted ? RecoveryId(each.slot, each.hash) : continuation.recovery;
   }
-  bases_[head.size] = {head, list, std::move(continued)};
+  baselines_[head.size] = {head, list, std::move(continuation)};
 }
 
-Result<Proven> Audit::Check(const Proof& proof) {
-  if (trusted_.kept->head.head.origin != trusted_.cluster_key) {
+Result<VerifiedProof> Audit::Check(const Proof& proof) {
+  if (trusted_.kept_proof->head.head.origin != trusted_.cluster_key) {
     return Status::Integrity("the file that you have kept belongs to another cluster");
   }
   // The claimed recoveries only let CheckProof follow the legs. CheckLists does not trust them.
-  Trusted claimed{trusted_.cluster_key, trusted_.recoveries};
-  claimed.recoveries.merge(ClaimedBy(proof).recoveries);
-  Result<Proven> checked = CheckProof(proof, claimed);
+  TrustAnchors claimed{trusted_.cluster_key, trusted_.recoveries};
+  claimed.recoveries.merge(ClaimedAnchors(proof).recoveries);
+  Result<VerifiedProof> checked = CheckProof(proof, claimed);
   CAIRN_RETURN_IF_ERROR(checked.status());
-  Proven proven = std::move(checked).value();
-  const Base& base = BaseOf(proven);
-  proven.continued = base.continued;
-  proven.continued->base = base.head;
-  proven.continued->base_list = base.list.slot;
-  proven.continued->last_list = proven.lists.back().slot;
-  CAIRN_RETURN_IF_ERROR(CheckNoRestore(base.list, proven));
-  CAIRN_RETURN_IF_ERROR(CheckHistory(base.head, &proven));
-  CAIRN_RETURN_IF_ERROR(CheckLists(base.list, proof, &proven));
-  const Base own{proven.head.head, proven.lists.back(), *proven.continued};
-  Base& stored = bases_.try_emplace(own.head.size, own).first->second;
-  if (stored.head == own.head && stored.list.slot < own.list.slot) {
-    stored = own;
+  VerifiedProof verified = std::move(checked).value();
+  const Baseline& baseline = FindBaseline(verified);
+  verified.continuation = baseline.continuation;
+  verified.continuation->baseline = baseline.head;
+  verified.continuation->baseline_list = baseline.list.slot;
+  verified.continuation->last_list = verified.lists.back().slot;
+  CAIRN_RETURN_IF_ERROR(CheckNoRestore(baseline.list, verified));
+  CAIRN_RETURN_IF_ERROR(CheckHistory(baseline.head, &verified));
+  CAIRN_RETURN_IF_ERROR(CheckLists(baseline.list, proof, &verified));
+  const Baseline new_baseline{verified.head.head, verified.lists.back(), *verified.continuation};
+  Baseline& stored = baselines_.try_emplace(new_baseline.head.size, new_baseline).first->second;
+  if (stored.head == new_baseline.head && stored.list.slot < new_baseline.list.slot) {
+    stored = new_baseline;
   }
-  if (proven.statement && proven.statement->is_changes()) {
-    proven.continued->next_revision =
-        NextRevision(proven.statement->question.from, proven.statement->question.to);
+  if (verified.statement && verified.statement->is_changes()) {
+    verified.continuation->next_revision =
+        NextRevision(verified.statement->question.from, verified.statement->question.to);
   }
-  return proven;
+  return verified;
 }
 
 Revision Audit::NextRevision(const std::string& from, const std::string& to) const {
-  const std::optional<Statement>& kept = trusted_.kept->statement;
+  const std::optional<Statement>& kept = trusted_.kept_proof->statement;
   if (!kept || !kept->is_changes() || kept->question.from != from || kept->question.to != to) {
     return 0;
   }
@@ -128,39 +131,40 @@ Revision Audit::NextRevision(const std::string& from, const std::string& to) con
   return rest != 0 ? rest : kept->question.revision + 1;
 }
 
-const Audit::Base& Audit::BaseOf(const Proven& proven) const {
-  for (const std::uint64_t size : {proven.after.size, proven.older.size, proven.head.head.size}) {
-    if (const auto base = bases_.find(size); base != bases_.end()) {
-      return base->second;
+const Audit::Baseline& Audit::FindBaseline(const VerifiedProof& verified) const {
+  for (const std::uint64_t size :
+       {verified.after.size, verified.older.size, verified.head.head.size}) {
+    if (const auto baseline = baselines_.find(size); baseline != baselines_.end()) {
+      return baseline->second;
     }
   }
-  return bases_.begin()->second;
+  return baselines_.begin()->second;
 }
 
 /// Checks rule A1.
-Status Audit::CheckHistory(const Head& base, Proven* proven) const {
-  const std::string size = std::to_string(base.size);
+Status Audit::CheckHistory(const Head& baseline, VerifiedProof* verified) const {
+  const std::string size = std::to_string(baseline.size);
   const std::string head = "the head of " + size + " blocks";
-  if (proven->head.head.size < base.size) {
+  if (verified->head.head.size < baseline.size) {
     return Status::Integrity(
         "it is older than " + head +
         " that you have kept; for an earlier proof, name the audit's first file as --after; if it "
         "is a new proof, the cluster has lost or withholds blocks");
   }
-  if (const std::optional<Hash> root = proven->RootAt(base.size)) {
-    return root == base.root ? Status::Ok()
-                             : Status::Integrity("its history excludes " + head +
-                                                 " that you have kept: somebody rewrote it");
+  if (const std::optional<Hash> root = verified->RootAt(baseline.size)) {
+    return root == baseline.root ? Status::Ok()
+                                 : Status::Integrity("its history excludes " + head +
+                                                     " that you have kept: somebody rewrote it");
   }
-  if (proven->after.size != base.size) {
-    return Status::Integrity(
-        "it was not made after " + head +
-        (proven->after.size == 0
-             ? "; get a new proof with --after"
-             : "; add the proof whose head has " + std::to_string(proven->after.size) + " blocks"));
+  if (verified->after.size != baseline.size) {
+    return Status::Integrity("it was not made after " + head +
+                             (verified->after.size == 0
+                                  ? "; get a new proof with --after"
+                                  : "; add the proof whose head has " +
+                                        std::to_string(verified->after.size) + " blocks"));
   }
-  proven->continued->unlinked.push_back(base.size);
-  return trusted_.unlinked.contains(base.size)
+  verified->continuation->unlinked_sizes.push_back(baseline.size);
+  return trusted_.unlinked_sizes.contains(baseline.size)
              ? Status::Ok()
              : Status::Integrity("it has no path from " + head +
                                  ", as after `cairn retain --drop-hashes`, so it can't rule out a "

@@ -21,27 +21,27 @@ namespace cairn::chain {
 class Audit {
  public:
   /// Requires: `trusted.kept_proof` is set.
-  explicit Audit(Trusted trusted);
+  explicit Audit(TrustAnchors trusted);
 
   /// Verifies a proof that continues the kept file, or continues a proof that an earlier call
   /// accepted. Returns kIntegrity, with advice for the user, if the proof is invalid.
-  [[nodiscard]] Result<Proven> Check(const Proof& proof);
+  [[nodiscard]] Result<VerifiedProof> Check(const Proof& proof);
   /// Returns the first revision that the kept file does not cover, or 0 if that file is not a proof
   /// of the changes in the key range [from, to).
   [[nodiscard]] Revision NextRevision(const std::string& from, const std::string& to) const;
 
  private:
   /// A verified head and signer list that a later proof must continue.
-  struct Base {
+  struct Baseline {
     Head head;
-    ProvenList list;
-    Continuation continued;
+    VerifiedList list;
+    Continuation continuation;
   };
-  [[nodiscard]] const Base& BaseOf(const Proven& proven) const;
-  [[nodiscard]] Status CheckHistory(const Head& base, Proven* proven) const;
+  [[nodiscard]] const Baseline& FindBaseline(const VerifiedProof& verified) const;
+  [[nodiscard]] Status CheckHistory(const Head& baseline, VerifiedProof* verified) const;
 
-  Trusted trusted_;
-  std::map<std::uint64_t, Base> bases_;  // by head size, each with its newest list
+  TrustAnchors trusted_;
+  std::map<std::uint64_t, Baseline> baselines_;  // by head size, each with its newest list
 };
 
 }  // namespace cairn::chain

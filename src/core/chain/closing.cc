@@ -13,27 +13,27 @@ namespace cairn::chain {
 namespace {
 
 /// Half the exact range of a double; the rest is left for writes. The clock reaches it in 2112.
-constexpr Micros kLatestSkip = Micros{1} << 52;
+constexpr Micros kMaxSkipTarget = Micros{1} << 52;
 /// The first revision with 15 digits.
 constexpr Revision kFirstLongRevision = 100'000'000'000'000;
 
-Result<Revision> BumpRevision(const Closing& closing, Revision bump) {
+Result<Revision> BumpRevision(const ClosingOptions& options, Revision bump) {
   // After a bump, etcd's term comes from the closing block, which is pruned unless it has signers.
-  if (closing.signers.last == 0) {
+  if (options.signers.last_slot == 0) {
     return Status::Usage("--bump-revision needs a chain with a cluster key. Leave the option out.");
   }
-  if (closing.highest + bump > kLatestSkip) {
+  if (options.highest_revision + bump > kMaxSkipTarget) {
     return Status::Usage("--bump-revision would give revision " +
-                         std::to_string(closing.highest + bump) +
+                         std::to_string(options.highest_revision + bump) +
                          ", which is too large for JSON. Pass a smaller number.");
   }
-  return closing.highest + bump;
+  return options.highest_revision + bump;
 }
 
 }  // namespace
 
 Result<Revision> RevisionFromClock(Micros wall, Revision highest) {
-  if (wall < kRevisionEpoch || wall >= kLatestSkip) {
+  if (wall < kRevisionEpoch || wall >= kMaxSkipTarget) {
     return Status::Usage(
         "the clock of this machine shows a time before 2026 or after 2111, and the new revisions "
         "are "
@@ -54,11 +54,11 @@ Result<Revision> RevisionFromClock(Micros wall, Revision highest) {
 }
 
 Micros TimeOfRevision(Revision revision) {
-  return revision >= kEarliestClock ? revision : kRevisionEpoch + revision * kRevisionTick;
+  return revision >= kMinClockTime ? revision : kRevisionEpoch + revision * kRevisionTick;
 }
 
 Status CheckClock(Micros wall, Slot slot, Micros time) {
-  if (wall > std::min(time, kEarliestClock)) {
+  if (wall > std::min(time, kMinClockTime)) {
     return Status::Ok();
   }
   return Status::Usage(
@@ -68,50 +68,52 @@ Status CheckClock(Micros wall, Slot slot, Micros time) {
       "clock.");
 }
 
-std::vector<Member> EntriesAt(Slot slot, const Members& before, std::vector<Member> nodes,
-                              const Signers& keys) {
+std::vector<Member> MakeMemberEntries(Slot slot, const Members& before, std::vector<Member> nodes,
+                                      const Signers& keys) {
   for (Member& node : nodes) {
     const Member* const earlier = before.Find(node.id);
-    node.incarnation = node.votes() ? keys.at(node.id).incarnation : 0;
-    node.admitted = earlier != nullptr ? earlier->admitted : slot;
+    node.incarnation = node.is_voter() ? keys.at(node.id).incarnation : 0;
+    node.added_slot = earlier != nullptr ? earlier->added_slot : slot;
   }
   return nodes;
 }
 
-Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall) {
+Result<BlockPtr> SealClosingBlock(const Block& last, const ClosingOptions& options, Micros wall) {
   CAIRN_RETURN_IF_ERROR(CheckClock(wall, last.slot(), last.header.time));
   const Micros time = wall - wall % kRevisionTick;  // so that TimeOfRevision is exact
-  const Result<Revision> revision = closing.bump ? BumpRevision(closing, *closing.bump)
-                                                 : RevisionFromClock(time, closing.highest);
+  const Result<Revision> revision = options.bump
+                                        ? BumpRevision(options, *options.bump)
+                                        : RevisionFromClock(time, options.highest_revision);
   CAIRN_RETURN_IF_ERROR(revision.status());
-  const Members& before = closing.members;
-  const Members after{.all = EntriesAt(last.slot() + 1, before, closing.nodes, closing.keys)};
+  const Members& before = options.members;
+  const Members after{.entries =
+                          MakeMemberEntries(last.slot() + 1, before, options.nodes, options.keys)};
   const auto entry = [](const Member& node) { return std::tie(node.id, node.role, node.address); };
-  const bool has_table =
-      before.changed != 0 || !std::ranges::equal(before.all, after.all, {}, entry, entry);
+  const bool has_table = before.changed_slot != 0 ||
+                         !std::ranges::equal(before.entries, after.entries, {}, entry, entry);
   std::vector<Request> requests = {
-      VersionRequest(std::max(closing.version, has_table ? kFloorVersion : kSecondVersion)),
+      MakeVersionRequest(std::max(options.version, has_table ? kFloorVersion : kSecondVersion)),
       MakeRecoverRequest(after.incarnations())};
   if (has_table) {
-    requests.push_back(MembersRequest({before.changed, after.all}));
+    requests.push_back(MakeMembersRequest({before.changed_slot, after.entries}));
   }
-  if (closing.signers.last != 0) {
-    Signers voters = closing.keys;
+  if (options.signers.last_slot != 0) {
+    Signers voters = options.keys;
     std::erase_if(voters, [&after](const auto& each) {
-      return !after.Votes(each.first, each.second.incarnation);
+      return !after.IsVoter(each.first, each.second.incarnation);
     });
-    requests.push_back(MakeRecoveryRequest(closing.signers, voters));
+    requests.push_back(MakeRecoveryRequest(options.signers, voters));
   }
-  if (closing.prune) {
-    requests.push_back(*closing.prune);
+  if (options.prune) {
+    requests.push_back(*options.prune);
   }
-  requests.push_back(SkipRequest(revision.value(), closing.doubted));
+  requests.push_back(MakeSkipRequest(revision.value(), options.unconfirmed_blocks));
   return Seal(last.slot() + 1, last.hash, std::max(time, last.header.time + 1),
               std::move(requests));
 }
 
-std::optional<Revision> SkipIn(const Block& block) {
-  return block.requests.empty() ? std::nullopt : SkipOf(block.requests.back());
+std::optional<Revision> FindSkipTarget(const Block& block) {
+  return block.requests.empty() ? std::nullopt : ParseSkipRequest(block.requests.back());
 }
 
 }  // namespace cairn::chain

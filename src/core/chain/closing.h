@@ -27,7 +27,7 @@
 namespace cairn::chain {
 
 /// The start of 2020. No cluster is older, and a clock that shows an earlier time has not been set.
-inline constexpr Micros kEarliestClock = 1'577'836'800 * kSecond;
+inline constexpr Micros kMinClockTime = 1'577'836'800 * kSecond;
 
 /// New revisions count ticks of 10 microseconds since the start of 2026. Until 2057 they fit into
 /// 14 digits, the precision of Lua's JSON. They repeat no old revision unless a lost history
@@ -47,10 +47,10 @@ inline constexpr Micros kRevisionTick = 10;
 
 /// Returns `nodes` as the entries of the member table that replaces `before` at `slot`. Voters get
 /// their incarnations from `keys`, and nodes that are not in `before` are admitted at `slot`.
-[[nodiscard]] std::vector<Member> EntriesAt(Slot slot, const Members& before,
-                                            std::vector<Member> nodes, const Signers& keys);
+[[nodiscard]] std::vector<Member> MakeMemberEntries(Slot slot, const Members& before,
+                                                    std::vector<Member> nodes, const Signers& keys);
 
-struct Closing {
+struct ClosingOptions {
   // The next three fields are the state at the end of the kept chain.
   ClusterVersion version = kFirstVersion;
   Members members = {};
@@ -58,17 +58,18 @@ struct Closing {
   /// The id, role and address of each new member, sorted by id. At least one must be a voter.
   std::vector<Member> nodes = {};
   Signers keys = {};  ///< Each node's new incarnation and key. The block records only the voters'.
-  Slot doubted = 0;   ///< Trailing blocks that were kept but not known to be decided.
+  Slot unconfirmed_blocks = 0;  ///< Trailing blocks that were kept but not known to be decided.
   std::optional<Request> prune = std::nullopt;
-  Revision highest = 0;  ///< Upper bound of all old revisions, also in dropped blocks.
+  Revision highest_revision = 0;  ///< Upper bound of all old revisions, also in dropped blocks.
   /// If set, the new revision is `highest_revision` plus this amount, and the clock is not used.
   std::optional<Revision> bump = std::nullopt;
 };
 /// Seals the closing block on top of `last`. Returns kUsage if CheckClock or RevisionFromClock
 /// fails, or if `bump` can't be used.
-[[nodiscard]] Result<BlockPtr> SealClosing(const Block& last, const Closing& closing, Micros wall);
+[[nodiscard]] Result<BlockPtr> SealClosingBlock(const Block& last, const ClosingOptions& options,
+                                                Micros wall);
 
 /// Returns the revision that a closing block skips to, or nullopt for any other block.
-[[nodiscard]] std::optional<Revision> SkipIn(const Block& block);
+[[nodiscard]] std::optional<Revision> FindSkipTarget(const Block& block);
 
 }  // namespace cairn::chain

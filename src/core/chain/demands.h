@@ -19,32 +19,32 @@ using RevisionGap = std::pair<Revision, Revision>;
 /// A single proof, or the ordered parts of one key range, which pass or fail together. In an audit
 /// (audit.h), all proofs of one range's changes form one group. The proofs are not owned.
 struct ProofGroup {
-  std::vector<const Proven*> parts;
+  std::vector<const VerifiedProof*> parts;
   Status status = {};  ///< kIntegrity if a part is missing, repeated or at another revision.
   /// Proofs from reruns of an audit job. `parts` show all their changes, so demands ignore them.
-  std::vector<const Proven*> repeats = {};
+  std::vector<const VerifiedProof*> repeats = {};
 
   /// Returns the parts, followed by the repeats.
-  [[nodiscard]] std::vector<const Proven*> All() const;
+  [[nodiscard]] std::vector<const VerifiedProof*> All() const;
   /// Returns the parts of the group's last proof.
-  [[nodiscard]] std::span<const Proven* const> LastProof() const;
+  [[nodiscard]] std::span<const VerifiedProof* const> LastProof() const;
   /// Returns the revisions that an audit skips between two proofs, or after its kept file.
   [[nodiscard]] std::vector<RevisionGap> Gaps() const;
   /// Returns the events that delete a key or overwrite the key of an earlier event.
-  [[nodiscard]] std::vector<const StatedEvent*> Rewrites() const;
+  [[nodiscard]] std::vector<const StatementEvent*> Rewrites() const;
   /// Returns the first revision after which a part reports a restore, or 0.
   [[nodiscard]] Revision SkippedAfter() const;
   /// Returns true if the last proof shows entries or changes at an older revision than its heads'.
-  [[nodiscard]] bool IsOfThePast() const;
+  [[nodiscard]] bool IsHistorical() const;
   /// Returns true if the parts do not form a complete range.
   [[nodiscard]] bool IsPartial() const;
 };
 /// Puts each proof into one group. The order of the proofs does not matter.
-[[nodiscard]] std::vector<ProofGroup> GroupParts(const std::vector<const Proven*>& proofs);
+[[nodiscard]] std::vector<ProofGroup> GroupParts(const std::vector<const VerifiedProof*>& proofs);
 
 /// Returns kIntegrity if a recovery has abandoned the proof's history or replaced its keys. The old
 /// nodes can still sign heads with fresh timestamps.
-[[nodiscard]] Status CheckNotRecovered(const Proven& proven);
+[[nodiscard]] Status CheckNotRecovered(const VerifiedProof& verified);
 
 /// The user's demands, as set by the command-line flags of the same meaning.
 struct Demands {
@@ -60,6 +60,6 @@ struct Demands {
 /// demand does not apply to this kind of proof.
 [[nodiscard]] Status CheckDemands(const Demands& demands, const ProofGroup& group);
 /// Returns the part that covers `key`, or an arbitrary part if none does.
-[[nodiscard]] const Proven& PartWithKey(const ProofGroup& group, std::string_view key);
+[[nodiscard]] const VerifiedProof& FindPartForKey(const ProofGroup& group, std::string_view key);
 
 }  // namespace cairn::chain

@@ -28,8 +28,9 @@ bool HasOtherValues(const api::Transaction& transaction, std::string_view key) {
 }  // namespace
 
 bool HideOtherValues(std::string_view key, Proof* receipt) {
-  std::optional<RequestProof>& place = receipt->request;
-  const Result<Request> request = DecodeRecord(place && place->shown ? place->record : "");
+  std::optional<RequestProof>& request_proof = receipt->request;
+  const Result<Request> request =
+      DecodeRecord(request_proof && request_proof->shown ? request_proof->record : "");
   if (!request.ok() || !api::IsTransaction(request->op)) {
     return false;
   }
@@ -39,8 +40,8 @@ bool HideOtherValues(std::string_view key, Proof* receipt) {
   }
   Writer record;
   AppendRecord(record, request.value(), ViewOf(DigestOf(request.value()).bytes));
-  place->record = record.Take();
-  place->shown = false;
+  request_proof->record = record.Take();
+  request_proof->shown = false;
   return true;
 }
 

@@ -13,7 +13,7 @@ namespace cairn::chain {
 using SignerSeed = std::array<std::uint8_t, 32>;
 using Signature = std::array<std::uint8_t, 64>;
 
-[[nodiscard]] SignerKey PublicHalf(const SignerSeed& seed);
+[[nodiscard]] SignerKey DerivePublicKey(const SignerSeed& seed);
 [[nodiscard]] Signature Sign(const SignerSeed& seed, std::string_view message);
 /// Verifies a signature. Always returns false for a weak key (SignerKey::IsWeak).
 [[nodiscard]] bool IsSignedBy(const SignerKey& key, std::string_view message,

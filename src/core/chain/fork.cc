@@ -11,11 +11,11 @@ namespace cairn::chain {
 namespace {
 
 constexpr std::string_view kForkLine = "cairn-fork@v1\n";
-constexpr std::string_view kOlder = "older ";
-constexpr std::string_view kNewer = "newer ";
+constexpr std::string_view kOlderPrefix = "older ";
+constexpr std::string_view kNewerPrefix = "newer ";
 
 /// Parses the proof in the first line of `file`, which must start with `name`.
-Result<Proof> TakeProof(std::string_view name, std::string_view* file) {
+Result<Proof> ConsumeProofLine(std::string_view name, std::string_view* file) {
   const std::size_t end = file->find('\n');
   const std::optional<std::string> bytes =
       end != std::string_view::npos && file->starts_with(name)
@@ -31,44 +31,44 @@ Result<Proof> TakeProof(std::string_view name, std::string_view* file) {
 
 }  // namespace
 
-Kinship Compare(const Proven& older, const Proven& newer) {
+HeadRelation CompareHeads(const VerifiedProof& older, const VerifiedProof& newer) {
   const Head& before = older.head.head;
   const Head& after = newer.head.head;
   CAIRN_CHECK(before.size <= after.size, "the older head is not the larger one");
   if (before.size == after.size) {
-    return before.root == after.root ? Kinship::kSame : Kinship::kForked;
+    return before.root == after.root ? HeadRelation::kSame : HeadRelation::kForked;
   }
   const std::optional<Hash> root = newer.RootAt(before.size);
   if (!root) {
-    return Kinship::kUnknown;
+    return HeadRelation::kUnknown;
   }
-  return root == before.root ? Kinship::kContinues : Kinship::kForked;
+  return root == before.root ? HeadRelation::kExtends : HeadRelation::kForked;
 }
 
-std::vector<NodeId> SignersOfBoth(const Proven& one, const Proven& other) {
+std::vector<NodeId> CommonSigners(const VerifiedProof& first, const VerifiedProof& second) {
   std::vector<NodeId> nodes;
-  for (const auto& [node, seconds] : one.head.signed_at) {
-    if (other.head.signed_at.contains(node) &&
-        one.signers.at(node).key == other.signers.at(node).key) {
+  for (const auto& [node, seconds] : first.head.signed_at) {
+    if (second.head.signed_at.contains(node) &&
+        first.signers.at(node).key == second.signers.at(node).key) {
       nodes.push_back(node);
     }
   }
   return nodes;
 }
 
-std::string FormatFork(const Fork& fork) {
+std::string FormatFork(const ForkEvidence& fork) {
   std::string file(kForkLine);
-  file.append(kOlder).append(text::Base64(FormatProof(fork.older))).append("\n");
-  return file.append(kNewer).append(text::Base64(FormatProof(fork.newer))).append("\n");
+  file.append(kOlderPrefix).append(text::Base64(FormatProof(fork.older))).append("\n");
+  return file.append(kNewerPrefix).append(text::Base64(FormatProof(fork.newer))).append("\n");
 }
 
-Result<Fork> ParseFork(std::string_view file) {
+Result<ForkEvidence> ParseFork(std::string_view file) {
   std::string_view rest = file.starts_with(kForkLine) ? file.substr(kForkLine.size()) : "";
-  Result<Proof> older = TakeProof(kOlder, &rest);
+  Result<Proof> older = ConsumeProofLine(kOlderPrefix, &rest);
   CAIRN_RETURN_IF_ERROR(older.status());
-  Result<Proof> newer = TakeProof(kNewer, &rest);
+  Result<Proof> newer = ConsumeProofLine(kNewerPrefix, &rest);
   CAIRN_RETURN_IF_ERROR(newer.status());
-  return rest.empty() ? Result<Fork>({std::move(older).value(), std::move(newer).value()})
+  return rest.empty() ? Result<ForkEvidence>({std::move(older).value(), std::move(newer).value()})
                       : Status::Integrity("the evidence has bytes after its end");
 }
 

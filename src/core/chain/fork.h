@@ -16,24 +16,25 @@
 
 namespace cairn::chain {
 
-enum class Kinship {
-  kSame,       ///< The heads are equal.
-  kContinues,  ///< The older history is a prefix of the newer history.
-  kForked,     ///< The heads contradict each other.
-  kUnknown,    ///< The newer proof does not show the root at the older size.
+enum class HeadRelation {
+  kSame,     ///< The heads are equal.
+  kExtends,  ///< The older history is a prefix of the newer history.
+  kForked,   ///< The heads contradict each other.
+  kUnknown,  ///< The newer proof does not show the root at the older size.
 };
 /// Compares the heads of two proofs that were verified with the same cluster key. Requires: `older`
 /// has no more blocks than `newer`.
-[[nodiscard]] Kinship Compare(const Proven& older, const Proven& newer);
+[[nodiscard]] HeadRelation CompareHeads(const VerifiedProof& older, const VerifiedProof& newer);
 /// Returns the members that signed both heads with the same key. In a fork, these are at fault.
-[[nodiscard]] std::vector<NodeId> SignersOfBoth(const Proven& one, const Proven& other);
+[[nodiscard]] std::vector<NodeId> CommonSigners(const VerifiedProof& first,
+                                                const VerifiedProof& second);
 
-struct Fork {
+struct ForkEvidence {
   Proof older;
   Proof newer;
 };
-[[nodiscard]] std::string FormatFork(const Fork& fork);
+[[nodiscard]] std::string FormatFork(const ForkEvidence& fork);
 /// Parses the output of FormatFork. Returns kIntegrity for any other input.
-[[nodiscard]] Result<Fork> ParseFork(std::string_view file);
+[[nodiscard]] Result<ForkEvidence> ParseFork(std::string_view file);
 
 }  // namespace cairn::chain

@@ -57,10 +57,10 @@ Result<Head> ParseHead(std::string_view text) {
                                   : Status::Integrity("a line of the head is malformed");
 }
 
-std::string OriginOf(const Hash& block) { return std::string(kOriginPrefix) + block.Hex(); }
+std::string MakeOrigin(const Hash& block) { return std::string(kOriginPrefix) + block.Hex(); }
 
 bool IsOrigin(std::string_view text) {
-  return text.starts_with(kOriginPrefix) && text.size() == OriginOf({}).size() &&
+  return text.starts_with(kOriginPrefix) && text.size() == MakeOrigin({}).size() &&
          text.find_first_not_of("0123456789abcdef", kOriginPrefix.size()) == std::string_view::npos;
 }
 
@@ -72,21 +72,21 @@ bool IsCosignedBy(const SignerKey& key, const Head& head, const Cosignature& cos
   return IsSignedBy(key, CosignedText(head, cosignature.seconds), ViewOf(cosignature.signature));
 }
 
-Verifier VerifierOf(std::string_view origin, NodeId node, const SignerKey& key) {
+Verifier MakeVerifier(std::string_view origin, NodeId node, const SignerKey& key) {
   return {std::string(origin) + "/" + std::to_string(node), SignatureType::kCosignature, key};
 }
 
-NoteSignature LineOf(const Verifier& signer, const Cosignature& cosignature) {
+NoteSignature MakeCosignatureLine(const Verifier& signer, const Cosignature& cosignature) {
   return {signer.name, signer.KeyId() + OrderedU64(cosignature.seconds) +
                            std::string(ViewOf(cosignature.signature))};
 }
 
-NoteSignature LogLineOf(const Head& head, const SignerSeed& seed) {
-  const Verifier log{head.origin, SignatureType::kPlain, PublicHalf(seed)};
+NoteSignature MakeLogSignatureLine(const Head& head, const SignerSeed& seed) {
+  const Verifier log{head.origin, SignatureType::kPlain, DerivePublicKey(seed)};
   return {log.name, log.KeyId() + std::string(ViewOf(Sign(seed, FormatHead(head))))};
 }
 
-std::uint64_t SignedHead::Time() const {
+std::uint64_t SignedHead::MedianTime() const {
   CAIRN_CHECK(!signed_at.empty(), "a head without signatures has no time");
   std::vector<std::uint64_t> times;
   times.reserve(signed_at.size());
@@ -97,8 +97,8 @@ std::uint64_t SignedHead::Time() const {
   return times[(times.size() - 1) / 2];
 }
 
-Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
-                            const Signers& signers) {
+Result<SignedHead> VerifyHeadSignatures(std::string_view note, std::string_view origin,
+                                        const Signers& signers) {
   const Result<Note> parsed = ParseNote(note);
   CAIRN_RETURN_IF_ERROR(parsed.status());
   Result<Head> head = ParseHead(parsed->text);
@@ -107,24 +107,24 @@ Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
     return Status::Integrity("the head belongs to another cluster: " +
                              text::Quote(head->origin, 80));
   }
-  SignedHead opened{std::move(head).value(), {}};
+  SignedHead signed_head{std::move(head).value(), {}};
   for (const auto& [node, signer] : signers) {
-    const Verifier verifier = VerifierOf(origin, node, signer.key);
+    const Verifier verifier = MakeVerifier(origin, node, signer.key);
     const std::string id = verifier.KeyId();
     for (const NoteSignature& line : parsed->signatures) {
       if (line.name != verifier.name || !line.payload.starts_with(id)) {
         continue;
       }
       const std::optional<Cosignature> cosignature = ReadCosignature(line.payload);
-      if (!cosignature || !IsCosignedBy(signer.key, opened.head, *cosignature)) {
+      if (!cosignature || !IsCosignedBy(signer.key, signed_head.head, *cosignature)) {
         return Status::Integrity("the signature of node " + std::to_string(node) +
-                                 " under the head of " + std::to_string(opened.head.size) +
+                                 " under the head of " + std::to_string(signed_head.head.size) +
                                  " blocks is wrong");
       }
-      opened.signed_at[node] = cosignature->seconds;
+      signed_head.signed_at[node] = cosignature->seconds;
     }
   }
-  return opened;
+  return signed_head;
 }
 
 Status CheckQuorum(const SignedHead& head, const Signers& signers) {

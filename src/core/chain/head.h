@@ -36,7 +36,7 @@ struct Head {
 [[nodiscard]] Result<Head> ParseHead(std::string_view text);
 
 /// Returns the cluster key, given the hash of the block with the first kIdentify request.
-[[nodiscard]] std::string OriginOf(const Hash& block);
+[[nodiscard]] std::string MakeOrigin(const Hash& block);
 /// Returns true if `text` has the form of a cluster key.
 [[nodiscard]] bool IsOrigin(std::string_view text);
 
@@ -52,24 +52,26 @@ struct Cosignature {
                                 const Cosignature& cosignature);
 
 /// Returns a member's identity for C2SP tools. Its Format() is the line for a witness policy.
-[[nodiscard]] Verifier VerifierOf(std::string_view origin, NodeId node, const SignerKey& key);
+[[nodiscard]] Verifier MakeVerifier(std::string_view origin, NodeId node, const SignerKey& key);
 /// Returns the cosignature as a signature line for the head's note.
-[[nodiscard]] NoteSignature LineOf(const Verifier& signer, const Cosignature& cosignature);
+[[nodiscard]] NoteSignature MakeCosignatureLine(const Verifier& signer,
+                                                const Cosignature& cosignature);
 /// Returns the log's signature line, which has no timestamp and which witnesses require. The node
 /// that collects the cosignatures adds it.
-[[nodiscard]] NoteSignature LogLineOf(const Head& head, const SignerSeed& seed);
+[[nodiscard]] NoteSignature MakeLogSignatureLine(const Head& head, const SignerSeed& seed);
 
 struct SignedHead {
   Head head;
   std::map<NodeId, std::uint64_t> signed_at;  ///< Unix time of each node's signature.
 
   /// Returns the median, which tolerates a minority of wrong clocks. Requires: a node has signed.
-  [[nodiscard]] std::uint64_t Time() const;
+  [[nodiscard]] std::uint64_t MedianTime() const;
 };
 /// Parses a head's note and verifies the signatures of `signers`, ignoring all others. Returns
 /// kIntegrity if it is not a head of `origin` or a signature is invalid. Does not check the quorum.
-[[nodiscard]] Result<SignedHead> OpenHead(std::string_view note, std::string_view origin,
-                                          const Signers& signers);
+[[nodiscard]] Result<SignedHead> VerifyHeadSignatures(std::string_view note,
+                                                      std::string_view origin,
+                                                      const Signers& signers);
 /// Returns kIntegrity unless a majority of `signers` signed the head.
 [[nodiscard]] Status CheckQuorum(const SignedHead& head, const Signers& signers);
 

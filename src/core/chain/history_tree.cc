@@ -12,7 +12,8 @@ namespace cairn::chain {
 namespace {
 
 /// Computes the root of a full subtree from at most 128 entries of one level.
-std::optional<Hash> RootOfFull(std::uint64_t begin, std::uint64_t width, const ReadLevel& read) {
+std::optional<Hash> FullSubtreeRoot(std::uint64_t begin, std::uint64_t width,
+                                    const LevelReader& read) {
   const int height = std::countr_zero(width);
   const int level = height / kLevelBits;
   const std::size_t count = std::size_t{1} << (height % kLevelBits);
@@ -21,24 +22,25 @@ std::optional<Hash> RootOfFull(std::uint64_t begin, std::uint64_t width, const R
   return entries.size() == count ? std::optional(MerkleRoot(std::move(entries))) : std::nullopt;
 }
 
-std::optional<Hash> RootOver(std::uint64_t begin, std::uint64_t end, const ReadLevel& read) {
+std::optional<Hash> ComputeSubtreeRoot(std::uint64_t begin, std::uint64_t end,
+                                       const LevelReader& read) {
   CAIRN_CHECK(begin < end, "a subtree has leaves");
   if (std::has_single_bit(end - begin)) {
-    return RootOfFull(begin, end - begin, read);
+    return FullSubtreeRoot(begin, end - begin, read);
   }
-  const std::uint64_t middle = begin + LeftOf(end - begin);
-  const std::optional<Hash> left = RootOfFull(begin, middle - begin, read);
-  const std::optional<Hash> right = RootOver(middle, end, read);
-  return left && right ? std::optional(NodeOver(*left, *right)) : std::nullopt;
+  const std::uint64_t middle = begin + LeftSubtreeSize(end - begin);
+  const std::optional<Hash> left = FullSubtreeRoot(begin, middle - begin, read);
+  const std::optional<Hash> right = ComputeSubtreeRoot(middle, end, read);
+  return left && right ? std::optional(HashChildren(*left, *right)) : std::nullopt;
 }
 
 }  // namespace
 
-std::optional<HistoryTree> HistoryTree::Resume(std::uint64_t size, const ReadLevel& read) {
+std::optional<HistoryTree> HistoryTree::Load(std::uint64_t size, const LevelReader& read) {
   HistoryTree tree;
   while (tree.size_ < size) {
     const std::uint64_t width = std::bit_floor(size - tree.size_);
-    const std::optional<Hash> peak = RootOfFull(tree.size_, width, read);
+    const std::optional<Hash> peak = FullSubtreeRoot(tree.size_, width, read);
     if (!peak) {
       return std::nullopt;
     }
@@ -49,7 +51,7 @@ std::optional<HistoryTree> HistoryTree::Resume(std::uint64_t size, const ReadLev
 }
 
 std::vector<Hash> HistoryTree::Append(const Hash& block) {
-  return AppendLeaf(LeafOf(ViewOf(block.bytes)));
+  return AppendLeaf(HashLeaf(ViewOf(block.bytes)));
 }
 
 std::vector<Hash> HistoryTree::AppendLeaf(const Hash& leaf) {
@@ -57,7 +59,7 @@ std::vector<Hash> HistoryTree::AppendLeaf(const Hash& leaf) {
   std::vector<Hash> entries{top};
   const int merged = std::countr_one(size_);  // subtrees that the new block completes
   for (int height = 1; height <= merged; ++height) {
-    top = NodeOver(peaks_.back(), top);
+    top = HashChildren(peaks_.back(), top);
     peaks_.pop_back();
     if (height % kLevelBits == 0) {
       entries.push_back(top);
@@ -74,14 +76,14 @@ Hash HistoryTree::Root() const {
   }
   Hash root = peaks_.back();
   for (std::size_t i = peaks_.size() - 1; i-- > 0;) {
-    root = NodeOver(peaks_[i], root);
+    root = HashChildren(peaks_[i], root);
   }
   return root;
 }
 
-SubtreeRoot FromLevels(ReadLevel read) {
+SubtreeRootFn MakeSubtreeRootFn(LevelReader read) {
   return [read = std::move(read)](std::uint64_t begin, std::uint64_t end) {
-    return RootOver(begin, end, read);
+    return ComputeSubtreeRoot(begin, end, read);
   };
 }
 

@@ -22,7 +22,7 @@ inline constexpr int kLevelBits = 8;
 
 /// Reads `count` entries (1 to 128, all in one tile) of a level, starting at `first`. Returns fewer
 /// entries if some can't be read.
-using ReadLevel =
+using LevelReader =
     std::function<std::vector<Hash>(std::size_t level, std::uint64_t first, std::size_t count)>;
 
 /// The right edge of the history: the few hashes needed to append blocks and compute the root.
@@ -30,7 +30,7 @@ class HistoryTree {
  public:
   HistoryTree() = default;
   /// Loads the history of the first `size` blocks. Returns nullopt if a hash can't be read.
-  [[nodiscard]] static std::optional<HistoryTree> Resume(std::uint64_t size, const ReadLevel& read);
+  [[nodiscard]] static std::optional<HistoryTree> Load(std::uint64_t size, const LevelReader& read);
 
   /// Appends the hash of the block at slot size(). Returns the new entries for the caller to store,
   /// one per level from level 0 up. Only every 256th call returns more than one.
@@ -48,13 +48,13 @@ class HistoryTree {
 };
 
 /// Returns the number of entries in a level of a history of `size` blocks.
-[[nodiscard]] constexpr std::uint64_t EntriesOf(std::size_t level, std::uint64_t size) {
+[[nodiscard]] constexpr std::uint64_t LevelSize(std::size_t level, std::uint64_t size) {
   const std::size_t bits = level * kLevelBits;
   return bits < 64 ? size >> bits : 0;
 }
 
 /// Adapts `read` for the functions of merkle_path.h. Each call reads at most two tiles per level.
 /// Requires: each requested range is a subtree of a tree whose entries are in the levels.
-[[nodiscard]] SubtreeRoot FromLevels(ReadLevel read);
+[[nodiscard]] SubtreeRootFn MakeSubtreeRootFn(LevelReader read);
 
 }  // namespace cairn::chain

@@ -20,9 +20,9 @@ class KeptTiles {
   KeptTiles(Slot until, std::vector<Slot> pinned, Slot from);
 
   /// Returns the number of the level's first kept tile at or after `tile`.
-  [[nodiscard]] std::uint64_t Next(std::size_t level, std::uint64_t tile) const;
+  [[nodiscard]] std::uint64_t NextKept(std::size_t level, std::uint64_t tile) const;
   [[nodiscard]] bool Has(std::size_t level, std::uint64_t tile) const {
-    return Next(level, tile) == tile;
+    return NextKept(level, tile) == tile;
   }
   /// Returns true if the tiles that cover the block at `slot` are kept.
   [[nodiscard]] bool Covers(Slot slot) const;
@@ -37,7 +37,7 @@ class KeptTiles {
     friend bool operator==(const Gap&, const Gap&) = default;
   };
   /// Returns the level's ranges of dropped tiles, in ascending order.
-  [[nodiscard]] std::vector<Gap> GapsOf(std::size_t level) const;
+  [[nodiscard]] std::vector<Gap> Gaps(std::size_t level) const;
 
  private:
   Slot until_ = 0;

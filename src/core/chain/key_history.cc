@@ -17,17 +17,17 @@ bool CheckedHead::IsSignedByMajority(const SignerList& list) const {
 bool CheckedHead::IsSignedByAnyOf(std::span<const SignerList> lists) const {
   const auto has_signed = [this](const SignerList& list) { return IsSignedByMajority(list); };
   // The search starts at the list that was current at the head, which nearly always matches.
-  const auto later = std::ranges::lower_bound(lists, head.size, {}, &SignerList::last);
+  const auto later = std::ranges::lower_bound(lists, head.size, {}, &SignerList::last_slot);
   return std::any_of(std::make_reverse_iterator(later), lists.rend(), has_signed) ||
          std::any_of(later, lists.end(), has_signed);
 }
 
 void KeyHistory::Add(const std::string& origin, const SignerList& list) {
   for (const auto& [node, signer] : list.signers) {
-    if (!known_.emplace(node, signer.key).second) {
+    if (!known_keys_.emplace(node, signer.key).second) {
       continue;
     }
-    for (const Verifier& verifier : {VerifierOf(origin, node, signer.key),
+    for (const Verifier& verifier : {MakeVerifier(origin, node, signer.key),
                                      Verifier{origin, SignatureType::kPlain, signer.key}}) {
       by_key_id_.emplace(verifier.KeyId(), std::pair(node, verifier));
     }
@@ -41,10 +41,11 @@ Result<CheckedHead> KeyHistory::Check(std::string_view bytes) const {
   CheckedHead checked{head.value(), {}, {}};
   Note valid{note->text, {}};
   for (const NoteSignature& line : note->signatures) {
-    const std::string alone = FormatNote({note->text, {line}});
+    const std::string single_line_note = FormatNote({note->text, {line}});
     const auto [first, end] = by_key_id_.equal_range(line.payload.substr(0, kKeyIdBytes));
-    const auto match = std::find_if(
-        first, end, [&alone](const auto& each) { return HasSignature(alone, each.second.second); });
+    const auto match = std::find_if(first, end, [&single_line_note](const auto& each) {
+      return HasSignature(single_line_note, each.second.second);
+    });
     if (match == end) {
       continue;
     }

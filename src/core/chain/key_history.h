@@ -35,7 +35,7 @@ class KeyHistory {
   [[nodiscard]] Result<CheckedHead> Check(std::string_view bytes) const;
 
  private:
-  std::set<std::pair<NodeId, SignerKey>> known_;
+  std::set<std::pair<NodeId, SignerKey>> known_keys_;
   std::multimap<std::string, std::pair<NodeId, Verifier>> by_key_id_;
 };
 

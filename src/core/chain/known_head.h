@@ -10,6 +10,7 @@ namespace cairn::chain {
 /// Returns kIntegrity if the two heads fork, or if the proof relies on keys that `known` shows were
 /// replaced below the proof's head or before its block's time. Otherwise records in `verified` how
 /// it relates to `known`. Requires: CheckProof accepted both with the same cluster key.
-[[nodiscard]] Status CheckAgainstKnownHead(const Proven& known, const Proof& proof, Proven* proven);
+[[nodiscard]] Status CheckAgainstKnownHead(const VerifiedProof& known, const Proof& proof,
+                                           VerifiedProof* verified);
 
 }  // namespace cairn::chain

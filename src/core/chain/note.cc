@@ -7,7 +7,7 @@
 #include "base/common/coding.h"
 #include "base/common/printable.h"
 #include "base/common/return_if_error.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/text.h"
 #include "core/chain/sha256.h"
 
@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kDash = "\xe2\x80\x94 ";
 
-Status NoNote(const std::string& why) {
+Status MalformedNoteError(const std::string& why) {
   return Status::Integrity("this is not a signed note: " + why);
 }
 
@@ -49,7 +49,7 @@ std::string FormatNote(const Note& note) {
 Result<Note> ParseNote(std::string_view bytes) {
   const std::size_t end = bytes.find("\n\n");
   if (end == std::string_view::npos) {
-    return NoNote("it has no empty line before its signatures");
+    return MalformedNoteError("it has no empty line before its signatures");
   }
   Result<std::vector<NoteSignature>> signatures = ParseSignatures(bytes, end + 2);
   CAIRN_RETURN_IF_ERROR(signatures.status());
@@ -68,9 +68,10 @@ Result<std::vector<NoteSignature>> ParseSignatures(std::string_view text, std::s
     const std::size_t end = lines.find('\n');
     std::optional<NoteSignature> signature = ParseSignature(lines.substr(0, end));
     if (end == std::string_view::npos || !signature) {
-      return Status::Integrity(text::MistakeIn(text, text.size() - lines.size(),
-                                               "this is not a signature: expected one line in "
-                                               "UTF-8 with a long dash, a name and base64"));
+      return Status::Integrity(
+          text::FormatTextError(text, text.size() - lines.size(),
+                                "this is not a signature: expected one line in "
+                                "UTF-8 with a long dash, a name and base64"));
     }
     signatures.push_back(std::move(*signature));
     lines.remove_prefix(end + 1);
@@ -108,10 +109,10 @@ std::string Verifier::KeyId() const {
   return std::string(ViewOf(hash.bytes).substr(0, kKeyIdBytes));
 }
 
-std::string Verifier::Text() const {
+std::string Verifier::Format() const {
   const std::array<std::uint8_t, 1> mark{static_cast<std::uint8_t>(type)};
   std::string typed(ViewOf(mark));
-  return name + "+" + HexOf(KeyId()) + "+" + text::Base64(typed.append(ViewOf(key.bytes)));
+  return name + "+" + HexEncode(KeyId()) + "+" + text::Base64(typed.append(ViewOf(key.bytes)));
 }
 
 std::optional<Verifier> ParseVerifier(std::string_view text) {
@@ -130,7 +131,7 @@ std::optional<Verifier> ParseVerifier(std::string_view text) {
   std::copy(typed->begin() + 1, typed->end(), verifier.key.bytes.begin());
   const bool known =
       verifier.type == SignatureType::kPlain || verifier.type == SignatureType::kCosignature;
-  return known && verifier.Text() == text ? std::optional(std::move(verifier)) : std::nullopt;
+  return known && verifier.Format() == text ? std::optional(std::move(verifier)) : std::nullopt;
 }
 
 }  // namespace cairn::chain

@@ -61,7 +61,7 @@ struct Verifier {
   /// Returns kKeyIdBytes raw bytes.
   [[nodiscard]] std::string KeyId() const;
   /// Returns the verifier key.
-  [[nodiscard]] std::string Text() const;
+  [[nodiscard]] std::string Format() const;
 };
 /// Parses the output of Verifier::Format. Returns nullopt for any other input.
 [[nodiscard]] std::optional<Verifier> ParseVerifier(std::string_view text);

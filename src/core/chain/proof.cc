@@ -6,7 +6,7 @@
 
 #include "base/common/check.h"
 #include "base/common/coding.h"
-#include "base/text/mistake.h"
+#include "base/text/input_error.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
 #include "core/chain/note.h"
@@ -15,17 +15,17 @@ namespace cairn::chain {
 namespace {
 
 constexpr std::string_view kFirstLine = "c2sp.org/tlog-proof@v1\n";
-constexpr std::string_view kExtra = "extra ";
-constexpr std::string_view kIndex = "index ";
+constexpr std::string_view kExtraPrefix = "extra ";
+constexpr std::string_view kIndexPrefix = "index ";
 constexpr std::string_view kMagic = "cairnprf";
 constexpr std::uint8_t kProofVersion = 1;
-constexpr std::uint8_t kAfterVersion = 2;
-constexpr std::uint8_t kReceipt = 1;
-constexpr std::uint8_t kHead = 3;
-constexpr std::uint8_t kReceiptWithOutcome = 4;
-constexpr std::uint8_t kEntries = 5;
+constexpr std::uint8_t kAuditProofVersion = 2;
+constexpr std::uint8_t kReceiptKind = 1;
+constexpr std::uint8_t kHeadKind = 3;
+constexpr std::uint8_t kOutcomeReceiptKind = 4;
+constexpr std::uint8_t kEntriesKind = 5;
 
-void Put(const MerklePath& path, Writer& w) {
+void EncodeField(const MerklePath& path, Writer& w) {
   CAIRN_CHECK(path.size() <= 64, "a path is as long as a size has bits");
   w.U8(static_cast<std::uint8_t>(path.size()));
   for (const Hash& hash : path) {
@@ -33,7 +33,7 @@ void Put(const MerklePath& path, Writer& w) {
   }
 }
 
-MerklePath TakePath(Reader& r) {
+MerklePath DecodePath(Reader& r) {
   MerklePath path(r.U8());
   for (Hash& hash : path) {
     hash = r.Digest();
@@ -41,113 +41,113 @@ MerklePath TakePath(Reader& r) {
   return path;
 }
 
-void Put(const OlderRoot& older, Writer& w) {
-  Put(older.path, w.U64(older.size).Digest(older.root));
+void EncodeField(const OlderRoot& older, Writer& w) {
+  EncodeField(older.path, w.U64(older.size).Digest(older.root));
 }
 
-OlderRoot TakeOlderRoot(Reader& r) { return {r.U64(), r.Digest(), TakePath(r)}; }
+OlderRoot DecodeOlderRoot(Reader& r) { return {r.U64(), r.Digest(), DecodePath(r)}; }
 
-void Put(const RequestProof& request, Writer& w) {
+void EncodeField(const RequestProof& request, Writer& w) {
   w.U32(request.index).U8(request.shown ? 1 : 0).String(request.record);
-  Put(request.path, w);
+  EncodeField(request.path, w);
 }
 
-RequestProof TakeRequest(Reader& r, bool* wrong) {
+RequestProof DecodeRequestProof(Reader& r, bool* malformed) {
   RequestProof request;
   request.index = r.U32();
   const std::uint8_t shown = r.U8();
-  *wrong = *wrong || shown > 1;
+  *malformed = *malformed || shown > 1;
   request.shown = shown == 1;
   request.record = r.String();
-  request.path = TakePath(r);
+  request.path = DecodePath(r);
   return request;
 }
 
-void Put(const ProofLeg& leg, Writer& w) {
+void EncodeField(const ProofLeg& leg, Writer& w) {
   w.String(leg.head);
-  Put(leg.path, w);
+  EncodeField(leg.path, w);
   w.U32(static_cast<std::uint32_t>(leg.steps.size()));
   for (const ProofStep& step : leg.steps) {
     w.Raw(step.header);
-    Put(step.request, w);
-    Put(step.path, w);
+    EncodeField(step.request, w);
+    EncodeField(step.path, w);
   }
 }
 
 /// `steps_left` is the number of steps that kMaxProofLegs still allows.
-ProofLeg TakeLeg(Reader& r, std::size_t* steps_left, bool* wrong) {
-  ProofLeg leg{std::string(r.String()), TakePath(r), {}};
+ProofLeg DecodeLeg(Reader& r, std::size_t* steps_left, bool* malformed) {
+  ProofLeg leg{std::string(r.String()), DecodePath(r), {}};
   const std::uint32_t steps = r.U32();
-  *wrong = *wrong || steps > *steps_left;
-  for (std::uint32_t i = 0; i < steps && r.ok() && !*wrong; ++i) {
-    ProofStep step{std::string(r.Raw(kHeaderBytes)), TakeRequest(r, wrong), {}};
-    step.path = TakePath(r);
+  *malformed = *malformed || steps > *steps_left;
+  for (std::uint32_t i = 0; i < steps && r.ok() && !*malformed; ++i) {
+    ProofStep step{std::string(r.Raw(kHeaderBytes)), DecodeRequestProof(r, malformed), {}};
+    step.path = DecodePath(r);
     leg.steps.push_back(std::move(step));
     --*steps_left;
   }
   return leg;
 }
 
-void Put(const SignedStatement& stated, bool has_entries, Writer& w) {
-  w.String(stated.body).U8(static_cast<std::uint8_t>(stated.signatures.size()));
-  for (const auto& [node, signature] : stated.signatures) {
+void EncodeField(const SignedStatement& statement, bool has_entries, Writer& w) {
+  w.String(statement.body).U8(static_cast<std::uint8_t>(statement.signatures.size()));
+  for (const auto& [node, signature] : statement.signatures) {
     w.U32(node).Raw(ViewOf(signature));
   }
   if (has_entries) {
-    w.U8(stated.values ? 1 : 0);
+    w.U8(statement.values ? 1 : 0);
   }
-  if (has_entries && stated.values) {
-    w.U32(static_cast<std::uint32_t>(stated.values->size()));
-    for (const std::string& value : *stated.values) {
+  if (has_entries && statement.values) {
+    w.U32(static_cast<std::uint32_t>(statement.values->size()));
+    for (const std::string& value : *statement.values) {
       w.String(value);
     }
   }
 }
 
-SignedStatement TakeStatement(Reader& r, bool has_entries, bool* wrong) {
-  SignedStatement stated{std::string(r.String())};
+SignedStatement DecodeSignedStatement(Reader& r, bool has_entries, bool* malformed) {
+  SignedStatement statement{std::string(r.String())};
   NodeId last = 0;
   for (std::uint8_t left = r.U8(); left > 0 && r.ok(); --left) {
     const NodeId node = r.U32();
-    *wrong = *wrong || node <= std::exchange(last, node);
-    std::ranges::copy(r.Raw(sizeof(Signature)), stated.signatures[node].begin());
+    *malformed = *malformed || node <= std::exchange(last, node);
+    std::ranges::copy(r.Raw(sizeof(Signature)), statement.signatures[node].begin());
   }
   const std::uint8_t shown = has_entries ? r.U8() : 0;
   const std::uint32_t count = shown == 1 ? r.U32() : 0;
-  *wrong = *wrong || shown > 1 || count > kMaxStatedItems;
-  if (shown == 1 && !*wrong) {
-    for (std::string& value : stated.values.emplace(count)) {
+  *malformed = *malformed || shown > 1 || count > kMaxStatementItems;
+  if (shown == 1 && !*malformed) {
+    for (std::string& value : statement.values.emplace(count)) {
       value = r.String();
     }
   }
-  return stated;
+  return statement;
 }
 
 std::uint8_t KindOf(const Proof& proof) {
   if (proof.statement) {
-    return proof.request ? kReceiptWithOutcome : kEntries;
+    return proof.request ? kOutcomeReceiptKind : kEntriesKind;
   }
-  return proof.request ? kReceipt : kHead;
+  return proof.request ? kReceiptKind : kHeadKind;
 }
 
 std::string EncodeBody(const Proof& proof) {
   Writer w;
-  w.Raw(kMagic).U8(proof.after.size == 0 ? kProofVersion : kAfterVersion).U8(KindOf(proof));
+  w.Raw(kMagic).U8(proof.after.size == 0 ? kProofVersion : kAuditProofVersion).U8(KindOf(proof));
   if (proof.after.size != 0) {
-    Put(proof.after, w);
+    EncodeField(proof.after, w);
   }
   w.U32(static_cast<std::uint32_t>(proof.legs.size()));
   for (const ProofLeg& leg : proof.legs) {
-    Put(leg, w);
+    EncodeField(leg, w);
   }
   w.Raw(proof.header);
   if (proof.request) {
-    Put(*proof.request, w);
+    EncodeField(*proof.request, w);
   } else if (!proof.statement) {
-    Put(proof.older, w);
+    EncodeField(proof.older, w);
   }
   if (proof.statement) {
-    Put(*proof.statement, !proof.request, w);
+    EncodeField(*proof.statement, !proof.request, w);
   }
   return w.Take();
 }
@@ -159,34 +159,35 @@ Status DecodeBody(std::string_view bytes, Proof* proof) {
   }
   const std::uint8_t version = r.U8();
   const std::uint8_t kind = r.U8();
-  if ((version != kProofVersion && version != kAfterVersion) ||
-      (kind != kReceipt && (kind < kHead || kind > kEntries))) {
+  if ((version != kProofVersion && version != kAuditProofVersion) ||
+      (kind != kReceiptKind && (kind < kHeadKind || kind > kEntriesKind))) {
     return Status::Integrity("the proof has version " + std::to_string(version) + " and kind " +
                              std::to_string(kind) +
                              ", which this program does not know: use a newer one");
   }
-  proof->after = version == kAfterVersion ? TakeOlderRoot(r) : OlderRoot{};
+  proof->after = version == kAuditProofVersion ? DecodeOlderRoot(r) : OlderRoot{};
   std::size_t steps_left = kMaxProofLegs;
   const std::uint32_t legs = r.U32();
-  bool wrong = legs > kMaxProofLegs || (version == kAfterVersion && proof->after.size == 0);
-  for (std::uint32_t i = 0; i < legs && r.ok() && !wrong; ++i) {
-    proof->legs.push_back(TakeLeg(r, &steps_left, &wrong));
+  bool malformed =
+      legs > kMaxProofLegs || (version == kAuditProofVersion && proof->after.size == 0);
+  for (std::uint32_t i = 0; i < legs && r.ok() && !malformed; ++i) {
+    proof->legs.push_back(DecodeLeg(r, &steps_left, &malformed));
   }
   proof->header = r.Raw(kHeaderBytes);
-  if (kind == kReceipt || kind == kReceiptWithOutcome) {
-    proof->request = TakeRequest(r, &wrong);
-  } else if (kind == kHead) {
-    proof->older = TakeOlderRoot(r);
+  if (kind == kReceiptKind || kind == kOutcomeReceiptKind) {
+    proof->request = DecodeRequestProof(r, &malformed);
+  } else if (kind == kHeadKind) {
+    proof->older = DecodeOlderRoot(r);
   }
-  if (kind > kHead) {
-    proof->statement = TakeStatement(r, kind == kEntries, &wrong);
+  if (kind > kHeadKind) {
+    proof->statement = DecodeSignedStatement(r, kind == kEntriesKind, &malformed);
   }
-  return r.AtEnd() && !wrong ? Status::Ok()
-                             : Status::Integrity("the second line of the proof is malformed");
+  return r.AtEnd() && !malformed ? Status::Ok()
+                                 : Status::Integrity("the second line of the proof is malformed");
 }
 
 /// Removes the first line from `text` and returns it without its newline.
-std::string_view TakeLine(std::string_view* text) {
+std::string_view ConsumeLine(std::string_view* text) {
   const std::size_t end = std::min(text->find('\n'), text->size());
   const std::string_view line = text->substr(0, end);
   text->remove_prefix(std::min(end + 1, text->size()));
@@ -194,33 +195,34 @@ std::string_view TakeLine(std::string_view* text) {
 }
 
 /// Requires: `line` is a view into `file`.
-Status Malformed(std::string_view file, std::string_view line, const std::string& which) {
-  return Status::Integrity(text::MistakeIn(file,
-                                           static_cast<std::size_t>(line.data() - file.data()),
-                                           "the " + which +
-                                               " line of the proof is malformed; if a mail program "
-                                               "has wrapped it, get the file as an attachment"));
+Status MalformedLineError(std::string_view file, std::string_view line, const std::string& which) {
+  return Status::Integrity(
+      text::FormatTextError(file, static_cast<std::size_t>(line.data() - file.data()),
+                            "the " + which +
+                                " line of the proof is malformed; if a mail program "
+                                "has wrapped it, get the file as an attachment"));
 }
 
 /// Parses the lines before the head. Requires: `lines` is a view into `file`.
 Status ParseLines(std::string_view file, std::string_view lines, Proof* proof) {
-  const std::string_view extra = TakeLine(&lines);
-  const std::optional<std::string> body =
-      extra.starts_with(kExtra) ? text::FromBase64(extra.substr(kExtra.size())) : std::nullopt;
+  const std::string_view extra = ConsumeLine(&lines);
+  const std::optional<std::string> body = extra.starts_with(kExtraPrefix)
+                                              ? text::FromBase64(extra.substr(kExtraPrefix.size()))
+                                              : std::nullopt;
   if (!body) {
-    return Malformed(file, extra, "second");
+    return MalformedLineError(file, extra, "second");
   }
-  const std::string_view index = TakeLine(&lines);
-  std::from_chars(index.data() + std::min(kIndex.size(), index.size()), index.data() + index.size(),
-                  proof->slot);
-  if (index != std::string(kIndex) + std::to_string(proof->slot)) {
-    return Malformed(file, index, "third");
+  const std::string_view index = ConsumeLine(&lines);
+  std::from_chars(index.data() + std::min(kIndexPrefix.size(), index.size()),
+                  index.data() + index.size(), proof->slot);
+  if (index != std::string(kIndexPrefix) + std::to_string(proof->slot)) {
+    return MalformedLineError(file, index, "third");
   }
   while (!lines.empty()) {
-    const std::string_view line = TakeLine(&lines);
+    const std::string_view line = ConsumeLine(&lines);
     const std::optional<std::string> hash = text::FromBase64(line);
     if (!hash || hash->size() != sizeof(Hash)) {
-      return Malformed(file, line, "hash");
+      return MalformedLineError(file, line, "hash");
     }
     std::ranges::copy(*hash, proof->path.emplace_back().bytes.begin());
   }
@@ -231,8 +233,8 @@ Status ParseLines(std::string_view file, std::string_view lines, Proof* proof) {
 
 std::string FormatProof(const Proof& proof) {
   std::string file(kFirstLine);
-  file.append(kExtra).append(text::Base64(EncodeBody(proof))).append("\n");
-  file.append(kIndex).append(std::to_string(proof.slot)).append("\n");
+  file.append(kExtraPrefix).append(text::Base64(EncodeBody(proof))).append("\n");
+  file.append(kIndexPrefix).append(std::to_string(proof.slot)).append("\n");
   for (const Hash& hash : proof.path) {
     file.append(text::Base64(ViewOf(hash.bytes))).append("\n");
   }

@@ -16,39 +16,40 @@ namespace {
 
 std::string AtSlot(Slot slot) { return "at slot " + std::to_string(slot); }
 
-Result<ProvenRequest> OpenRequest(const BlockHeader& block, const RequestProof& proof) {
+Result<VerifiedRequest> VerifyRequestProof(const BlockHeader& block, const RequestProof& proof) {
   Result<Request> request = DecodeRecord(proof.record);
   CAIRN_RETURN_IF_ERROR(request.status());
-  ProvenRequest proven{proof.index, proof.shown, std::move(request).value(), {}};
+  VerifiedRequest verified{proof.index, proof.shown, std::move(request).value(), {}};
   if (proof.shown) {
-    if (api::IsTransaction(proven.request.op) &&
-        !api::DecodeTransaction(proven.request.value).ok()) {
+    if (api::IsTransaction(verified.request.op) &&
+        !api::DecodeTransaction(verified.request.value).ok()) {
       return Status::Integrity("the request is not a transaction that this program knows");
     }
-    proven.digest = DigestOf(proven.request);
-  } else if (proven.request.value.size() == proven.digest.bytes.size()) {
-    std::ranges::copy(proven.request.value, proven.digest.bytes.begin());
-    proven.request.value.clear();
+    verified.digest = DigestOf(verified.request);
+  } else if (verified.request.value.size() == verified.digest.bytes.size()) {
+    std::ranges::copy(verified.request.value, verified.digest.bytes.begin());
+    verified.request.value.clear();
   } else {
     return Status::Integrity("a hidden value is not given as its digest");
   }
   Writer entry;
-  AppendRecord(entry, proven.request, ViewOf(proven.digest.bytes));
-  const Hash leaf = LeafOf(entry.bytes());
-  return RootAbove(proof.index, block.request_count, leaf, proof.path) == block.requests_root
-             ? Result<ProvenRequest>(std::move(proven))
+  AppendRecord(entry, verified.request, ViewOf(verified.digest.bytes));
+  const Hash leaf = HashLeaf(entry.bytes());
+  return RootFromInclusionPath(proof.index, block.request_count, leaf, proof.path) ==
+                 block.requests_root
+             ? Result<VerifiedRequest>(std::move(verified))
              : Status::Integrity("the request is not in the block " + AtSlot(block.slot));
 }
 
-Status CheckBlock(const Hash& hash, Slot slot, const MerklePath& path, const Head& head) {
-  return RootAbove(slot, head.size, LeafOf(ViewOf(hash.bytes)), path) == head.root
+Status CheckBlockInclusion(const Hash& hash, Slot slot, const MerklePath& path, const Head& head) {
+  return RootFromInclusionPath(slot, head.size, HashLeaf(ViewOf(hash.bytes)), path) == head.root
              ? Status::Ok()
              : Status::Integrity("the block " + AtSlot(slot) + " is not in the history of " +
                                  std::to_string(head.size) + " blocks");
 }
 
 /// Returns the unverified value of a step's request, or an empty string if the step is malformed.
-std::string ValueOf(const ProofStep& step) {
+std::string StepValue(const ProofStep& step) {
   Result<Request> request = DecodeRecord(step.request.record);
   return request.ok() && DecodeHeader(step.header).ok() ? std::move(request).value().value : "";
 }
@@ -56,7 +57,7 @@ std::string ValueOf(const ProofStep& step) {
 /// The closing block (closing.h) is the only recovery block that holds other requests too.
 bool IsClosing(const BlockHeader& recovery) { return recovery.request_count > 1; }
 
-std::optional<Recovery> RenewalIn(const ProofLeg& first) {
+std::optional<RecoveryId> FindRenewalInLeg(const ProofLeg& first) {
   if (first.steps.size() < 2) {
     return std::nullopt;
   }
@@ -64,41 +65,43 @@ std::optional<Recovery> RenewalIn(const ProofLeg& first) {
   const Result<Request> request = DecodeRecord(step.request.record);
   const Result<BlockHeader> block = DecodeHeader(step.header);
   return request.ok() && block.ok() && IsRenewal(request.value())
-             ? std::optional(Recovery{block->slot, Sha256(step.header)})
+             ? std::optional(RecoveryId{block->slot, Sha256(step.header)})
              : std::nullopt;
 }
 
 /// Verifies the legs in order, from the first signer list to the list of the last head.
-class Walk {
+class LegVerifier {
  public:
-  explicit Walk(const Trusted& trusted) : trusted_(trusted) {}
+  explicit LegVerifier(const TrustAnchors& trusted) : trusted_(trusted) {}
 
-  Status Take(const ProofLeg& leg, std::string_view note) {
-    std::size_t given = 0;  // steps that the user trusts by hash, so they need no signatures
+  Status VerifyLeg(const ProofLeg& leg, std::string_view note) {
+    std::size_t trusted_steps =
+        0;  // steps that the user trusts by hash, so they need no signatures
     Status status;
-    if (signers_.last == 0) {
-      if (leg.steps.empty() || OriginOf(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
+    if (signers_.last_slot == 0) {
+      if (leg.steps.empty() ||
+          MakeOrigin(Sha256(leg.steps.front().header)) != trusted_.cluster_key) {
         return Status::Integrity("the proof does not begin with the block of the cluster key " +
                                  trusted_.cluster_key + ": it belongs to another cluster");
       }
       status = CheckRenewalIsAccepted(leg);
-      status = status.ok() ? Change(leg.steps[given++], SignersAfter) : status;
+      status = status.ok() ? ApplyStep(leg.steps[trusted_steps++], SignersAfter) : status;
     }
-    const ProofStep* next = given < leg.steps.size() ? &leg.steps[given] : nullptr;
+    const ProofStep* next = trusted_steps < leg.steps.size() ? &leg.steps[trusted_steps] : nullptr;
     if (status.ok() && next != nullptr && IsAccepted(*next)) {
-      status = Change(leg.steps[given++], SignersAfterRecovery);
+      status = ApplyStep(leg.steps[trusted_steps++], SignersAfterRecovery);
       next = nullptr;
     }
-    confirming_ = lists_.size() - 1;
+    confirming_list_ = lists_.size() - 1;
     if (status.ok()) {
-      status = Continue(leg, note, next);
+      status = AdvanceHead(leg, note, next);
     }
     for (std::size_t i = 0; i < leg.steps.size() && status.ok(); ++i) {
       const ProofStep& step = leg.steps[i];
-      status = i < given ? Status::Ok() : Change(step, SignersAfter);
+      status = i < trusted_steps ? Status::Ok() : ApplyStep(step, SignersAfter);
       if (status.ok()) {
-        status =
-            CheckBlock(Sha256(step.header), DecodeHeader(step.header)->slot, step.path, head_.head);
+        status = CheckBlockInclusion(Sha256(step.header), DecodeHeader(step.header)->slot,
+                                     step.path, head_.head);
       }
     }
     ++leg_;
@@ -106,11 +109,11 @@ class Walk {
   }
 
   /// Checks that a majority of the final signer list has signed the last head too.
-  Status Finish(std::string_view note) { return Open(note); }
+  Status Finish(std::string_view note) { return VerifyHead(note); }
 
   [[nodiscard]] const SignedHead& head() const { return head_; }
   [[nodiscard]] const Signers& signers() const { return signers_.signers; }
-  [[nodiscard]] std::vector<ProvenList> TakeLists() { return std::move(lists_); }
+  [[nodiscard]] std::vector<VerifiedList> TakeLists() { return std::move(lists_); }
 
  private:
   [[nodiscard]] bool IsAccepted(const ProofStep& step) const {
@@ -119,7 +122,7 @@ class Walk {
   }
 
   [[nodiscard]] Status CheckRenewalIsAccepted(const ProofLeg& first) const {
-    const std::optional<Recovery> renewal = RenewalIn(first);
+    const std::optional<RecoveryId> renewal = FindRenewalInLeg(first);
     if (!renewal || trusted_.recoveries.contains(*renewal)) {
       return Status::Ok();
     }
@@ -129,12 +132,12 @@ class Walk {
         FormatRecovery(*renewal) + trusted_.advice);
   }
 
-  Status Change(const ProofStep& step, decltype(&SignersAfter) signers_after) {
+  Status ApplyStep(const ProofStep& step, decltype(&SignersAfter) signers_after) {
     const Result<BlockHeader> block = DecodeHeader(step.header);
     CAIRN_RETURN_IF_ERROR(block.status());
-    const Result<ProvenRequest> request = OpenRequest(block.value(), step.request);
+    const Result<VerifiedRequest> request = VerifyRequestProof(block.value(), step.request);
     CAIRN_RETURN_IF_ERROR(request.status());
-    if (!request->shown || !NamesSigners(request->request)) {
+    if (!request->shown || !IsIdentifyRequest(request->request)) {
       return Status::Integrity("the request " + AtSlot(block->slot) +
                                " does not say who signs heads");
     }
@@ -142,38 +145,38 @@ class Walk {
     CAIRN_RETURN_IF_ERROR(after.status());
     signers_ = std::move(after).value();
     lists_.push_back({block->slot, Sha256(step.header), block->time,
-                      DecodeSigners(request->request.value)->last, signers_.signers,
+                      DecodeSigners(request->request.value)->last_slot, signers_.signers,
                       signers_after == SignersAfterRecovery, IsClosing(block.value()), leg_,
-                      confirming_});
+                      confirming_list_});
     return Status::Ok();
   }
 
-  Status Open(std::string_view note) {
-    Result<SignedHead> head = OpenHead(note, trusted_.cluster_key, signers_.signers);
+  Status VerifyHead(std::string_view note) {
+    Result<SignedHead> head = VerifyHeadSignatures(note, trusted_.cluster_key, signers_.signers);
     CAIRN_RETURN_IF_ERROR(head.status());
     head_ = std::move(head).value();
     return CheckQuorum(head_, signers_.signers);
   }
 
   /// `next` is the step that may be a recovery, or null if there is none or the user accepted it.
-  Status Continue(const ProofLeg& leg, std::string_view note, const ProofStep* next) {
+  Status AdvanceHead(const ProofLeg& leg, std::string_view note, const ProofStep* next) {
     const Head before = head_.head;
-    if (Status status = Open(note); !status.ok()) {
-      return next == nullptr ? status : WithAdvice(status, *next);
+    if (Status status = VerifyHead(note); !status.ok()) {
+      return next == nullptr ? status : AddRecoveryAdvice(status, *next);
     }
-    const bool continues =
-        before.size == 0
-            ? leg.path.empty()
-            : before.size < head_.head.size &&
-                  Continues(before.size, before.root, head_.head.size, head_.head.root, leg.path);
+    const bool continues = before.size == 0
+                               ? leg.path.empty()
+                               : before.size < head_.head.size &&
+                                     VerifyConsistency(before.size, before.root, head_.head.size,
+                                                       head_.head.root, leg.path);
     return continues ? Status::Ok()
                      : Status::Integrity("the head of " + std::to_string(head_.head.size) +
                                          " blocks does not continue the one before it");
   }
 
   /// No earlier key confirms a recovery, so if `step` is one, explains how to accept it.
-  [[nodiscard]] Status WithAdvice(const Status& status, const ProofStep& step) const {
-    if (!IsRecovery(signers_, ValueOf(step))) {
+  [[nodiscard]] Status AddRecoveryAdvice(const Status& status, const ProofStep& step) const {
+    if (!IsRecovery(signers_, StepValue(step))) {
       return status;
     }
     const std::string& header = step.header;
@@ -193,58 +196,60 @@ class Walk {
         std::to_string(slot) + ":" + Sha256(header).Hex() + trusted_.advice);
   }
 
-  const Trusted& trusted_;
+  const TrustAnchors& trusted_;
   SignerList signers_;
   SignedHead head_;
-  std::vector<ProvenList> lists_;
+  std::vector<VerifiedList> lists_;
   std::size_t leg_ = 0;
-  std::size_t confirming_ = 0;
+  std::size_t confirming_list_ = 0;
 };
 
-void CompareWithRecoveries(const Trusted& trusted, Proven* proven) {
+void CompareWithRecoveries(const TrustAnchors& trusted, VerifiedProof* verified) {
   for (const auto& [slot, hash] : trusted.recoveries) {
     // Earlier keys confirm a closing block only if a forger copied it into an invented history.
-    const auto own = std::ranges::find(proven->lists, hash, &ProvenList::hash);
-    const bool is_copied = own != proven->lists.end() && own->shares_block && !own->accepted;
-    if (proven->abandoned == 0 && (is_copied || proven->Lacks(slot, hash))) {
-      proven->abandoned = slot;
-    } else if (proven->superseded == 0 && slot >= proven->head.head.size) {
-      proven->superseded = slot;
+    const auto match = std::ranges::find(verified->lists, hash, &VerifiedList::hash);
+    const bool is_copied =
+        match != verified->lists.end() && match->shares_block && !match->accepted;
+    if (verified->abandoned_at == 0 && (is_copied || verified->ExcludesList(slot, hash))) {
+      verified->abandoned_at = slot;
+    } else if (verified->superseded_at == 0 && slot >= verified->head.head.size) {
+      verified->superseded_at = slot;
     }
   }
 }
 
-Status CheckOlder(const OlderRoot& older, const Head& head) {
+Status CheckOlderRoot(const OlderRoot& older, const Head& head) {
   const bool ok = older.size == 0
                       ? older.root.IsZero() && older.path.empty()
-                      : Continues(older.size, older.root, head.size, head.root, older.path);
+                      : VerifyConsistency(older.size, older.root, head.size, head.root, older.path);
   return ok ? Status::Ok()
             : Status::Integrity("the history of " + std::to_string(head.size) +
                                 " blocks did not have that root at size " +
                                 std::to_string(older.size));
 }
 
-Result<Proven> WithStatement(const Proof& proof, Proven proven) {
+Result<VerifiedProof> AttachStatement(const Proof& proof, VerifiedProof verified) {
   if (!proof.statement) {
-    return proven;
+    return verified;
   }
-  Result<Statement> statement = OpenStatement(*proof.statement, proven.head.head, proven.signers);
+  Result<Statement> statement =
+      VerifyStatement(*proof.statement, verified.head.head, verified.signers);
   CAIRN_RETURN_IF_ERROR(statement.status());
   const Question& question = statement->question;
   const bool fits = proof.request
                         ? statement->is_outcome() && question.slot == proof.slot &&
                               question.index == proof.request->index
-                        : !statement->is_outcome() && proof.slot + 1 == proven.head.head.size;
+                        : !statement->is_outcome() && proof.slot + 1 == verified.head.head.size;
   if (!fits) {
     return Status::Integrity("the statement belongs to another request or block");
   }
-  proven.statement = std::move(statement).value();
-  return proven;
+  verified.statement = std::move(statement).value();
+  return verified;
 }
 
 }  // namespace
 
-std::optional<Hash> Proven::RootAt(std::uint64_t size) const {
+std::optional<Hash> VerifiedProof::RootAt(std::uint64_t size) const {
   if (size == head.head.size) {
     return head.head.root;
   }
@@ -252,30 +257,30 @@ std::optional<Hash> Proven::RootAt(std::uint64_t size) const {
   return size == shown.size && !shown.root.IsZero() ? std::optional(shown.root) : std::nullopt;
 }
 
-bool Proven::Lacks(Slot list_slot, const Hash& list_hash) const {
-  const auto next = std::ranges::lower_bound(lists, list_slot, {}, &ProvenList::slot);
+bool VerifiedProof::ExcludesList(Slot list_slot, const Hash& list_hash) const {
+  const auto next = std::ranges::lower_bound(lists, list_slot, {}, &VerifiedList::slot);
   return list_slot < head.head.size &&
          (next == lists.end() || (next->hash != list_hash && list_slot > next->previous));
 }
 
-Trusted ClaimedBy(const Proof& proof) {
+TrustAnchors ClaimedAnchors(const Proof& proof) {
   if (proof.legs.empty() || proof.legs.front().steps.empty()) {
     return {};
   }
   const ProofStep& first = proof.legs.front().steps.front();
-  Trusted claimed{OriginOf(Sha256(first.header)), {}};
-  Result<SignerList> founders = DecodeSigners(ValueOf(first));
+  TrustAnchors claimed{MakeOrigin(Sha256(first.header)), {}};
+  Result<SignerList> founders = DecodeSigners(StepValue(first));
   if (!founders.ok()) {
     return claimed;
   }
   // The number of signers matters only until a list regroups them, and is constant until then.
   SignerList before = std::move(founders).value();
   for (const ProofLeg& leg : proof.legs) {
-    const std::size_t place = &leg == &proof.legs.front() ? 1 : 0;
-    for (std::size_t i = place; i < leg.steps.size(); ++i) {
+    const std::size_t first_step = &leg == &proof.legs.front() ? 1 : 0;
+    for (std::size_t i = first_step; i < leg.steps.size(); ++i) {
       const std::string& header = leg.steps[i].header;
-      const std::string value = ValueOf(leg.steps[i]);
-      if (i == place && IsRecovery(before, value)) {
+      const std::string value = StepValue(leg.steps[i]);
+      if (i == first_step && IsRecovery(before, value)) {
         claimed.recoveries.insert({DecodeHeader(header)->slot, Sha256(header)});
       }
       const Result<SignerList> named = DecodeSigners(value);
@@ -285,22 +290,22 @@ Trusted ClaimedBy(const Proof& proof) {
   return claimed;
 }
 
-std::optional<Recovery> RenewalOf(const Proof& proof) {
-  return proof.legs.empty() ? std::nullopt : RenewalIn(proof.legs.front());
+std::optional<RecoveryId> FindRenewal(const Proof& proof) {
+  return proof.legs.empty() ? std::nullopt : FindRenewalInLeg(proof.legs.front());
 }
 
-std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, const Proof& earlier,
-                                  const Proven& proven) {
-  const Trusted before = ClaimedBy(earlier);
+std::optional<Slot> FindRestoredSlot(const Proof& later, const TrustAnchors& accepted,
+                                     const Proof& earlier, const VerifiedProof& verified) {
+  const TrustAnchors before = ClaimedAnchors(earlier);
   // A wrong clock may have dated the block in the future, but it existed when the head was signed.
-  const Micros seen = std::min(proven.block.time, (proven.head.Time() + 1) * kSecond);
+  const Micros seen = std::min(verified.block.time, (verified.head.MedianTime() + 1) * kSecond);
   for (const ProofLeg& leg : later.legs) {
     for (const ProofStep& step : leg.steps) {
       const BlockHeader block = DecodeHeader(step.header).value();
-      const Recovery recovery{block.slot, Sha256(step.header)};
+      const RecoveryId recovery{block.slot, Sha256(step.header)};
       // Two restores may end at the same slot. The time shows which came first.
       if (accepted.recoveries.contains(recovery) && !before.recoveries.contains(recovery) &&
-          IsClosing(block) && block.slot < proven.head.head.size && block.time > seen) {
+          IsClosing(block) && block.slot < verified.head.head.size && block.time > seen) {
         return block.slot - 1;
       }
     }
@@ -308,45 +313,46 @@ std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted, c
   return std::nullopt;
 }
 
-Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted) {
+Result<VerifiedProof> CheckProof(const Proof& proof, const TrustAnchors& trusted) {
   if (proof.legs.empty()) {
     return Status::Integrity("the proof does not say who signs heads");
   }
-  Walk walk(trusted);
+  LegVerifier verifier(trusted);
   for (const ProofLeg& leg : proof.legs) {
     const bool last = &leg == &proof.legs.back();
     if (leg.head.empty() != last) {
       return Status::Integrity(
           "the heads of the proof are misplaced: each part but the last needs its own");
     }
-    CAIRN_RETURN_IF_ERROR(walk.Take(leg, last ? proof.head : leg.head));
+    CAIRN_RETURN_IF_ERROR(verifier.VerifyLeg(leg, last ? proof.head : leg.head));
   }
-  CAIRN_RETURN_IF_ERROR(walk.Finish(proof.head));
+  CAIRN_RETURN_IF_ERROR(verifier.Finish(proof.head));
   Result<BlockHeader> block = DecodeHeader(proof.header);
   CAIRN_RETURN_IF_ERROR(block.status());
   if (block->slot != proof.slot) {
     return Status::Integrity("the block says that it is " + AtSlot(block->slot) +
                              ", and the proof puts it at " + std::to_string(proof.slot));
   }
-  Proven proven{walk.head(), walk.signers(), std::move(block).value(), Sha256(proof.header),
-                {},          proof.older};
-  proven.lists = walk.TakeLists();
-  proven.after = proof.after;
-  CompareWithRecoveries(trusted, &proven);
-  Status status = CheckBlock(proven.hash, proof.slot, proof.path, proven.head.head);
+  VerifiedProof verified{
+      verifier.head(), verifier.signers(), std::move(block).value(), Sha256(proof.header), {},
+      proof.older};
+  verified.lists = verifier.TakeLists();
+  verified.after = proof.after;
+  CompareWithRecoveries(trusted, &verified);
+  Status status = CheckBlockInclusion(verified.hash, proof.slot, proof.path, verified.head.head);
   if (status.ok() && !proof.request) {
-    status = CheckOlder(proof.older, proven.head.head);
+    status = CheckOlderRoot(proof.older, verified.head.head);
   }
   if (status.ok() && (!proof.after.root.IsZero() || !proof.after.path.empty())) {
-    status = CheckOlder(proof.after, proven.head.head);
+    status = CheckOlderRoot(proof.after, verified.head.head);
   }
   if (!status.ok() || !proof.request) {
-    return status.ok() ? WithStatement(proof, std::move(proven)) : status;
+    return status.ok() ? AttachStatement(proof, std::move(verified)) : status;
   }
-  Result<ProvenRequest> request = OpenRequest(proven.block, *proof.request);
+  Result<VerifiedRequest> request = VerifyRequestProof(verified.block, *proof.request);
   CAIRN_RETURN_IF_ERROR(request.status());
-  proven.request = std::move(request).value();
-  return WithStatement(proof, std::move(proven));
+  verified.request = std::move(request).value();
+  return AttachStatement(proof, std::move(verified));
 }
 
 }  // namespace cairn::chain

@@ -23,21 +23,22 @@
 
 namespace cairn::chain {
 
-struct Proven;
+struct VerifiedProof;
 
 /// What the user trusts before any proof is verified.
-struct Trusted {
+struct TrustAnchors {
   std::string cluster_key;
   /// The slots and hashes of the recovery blocks that the user has accepted.
   std::set<std::pair<Slot, Hash>> recoveries = {};
   /// Appended to the error that asks the user to accept a recovery, to say where else to pass it.
   std::string advice = {};
   // Only Audit (audit.h) uses the remaining fields.
-  std::shared_ptr<const Proven> kept = nullptr;  ///< A proof that was verified earlier.
-  std::set<std::uint64_t> unlinked = {};         ///< Sizes of heads that need no consistency path.
+  std::shared_ptr<const VerifiedProof> kept_proof =
+      nullptr;                                  ///< A proof that was verified earlier.
+  std::set<std::uint64_t> unlinked_sizes = {};  ///< Sizes of heads that need no consistency path.
 };
 
-struct ProvenRequest {
+struct VerifiedRequest {
   std::uint32_t index = 0;
   bool shown = true;  ///< If false, the value of `request` is hidden and empty.
   Request request;
@@ -46,7 +47,7 @@ struct ProvenRequest {
 };
 
 /// A signer list on the way from the cluster key to a proof's head.
-struct ProvenList {
+struct VerifiedList {
   Slot slot = 0;
   Hash hash;
   Micros time = 0;
@@ -65,56 +66,59 @@ struct ListSummary {
 
 /// How a proof continues the file that the auditor has kept, directly or through other proofs.
 struct Continuation {
-  std::uint64_t size = 0;                    ///< The size of the kept head.
-  ListSummary list = {};                     ///< The last signer list in the kept file.
-  std::optional<ListSummary> smallest = {};  ///< The later list with the fewest signers.
-  std::vector<std::uint64_t> unlinked = {};  ///< Sizes of the heads that had no path.
-  Revision next_revision = 0;                ///< See Audit::NextRevision.
-  std::optional<Recovery> recovery = {};     ///< The last recovery that the kept file claims.
-  Head base = {};  ///< The kept head or earlier proof's head that the proof was checked against.
-  Slot base_list = 0;  ///< The slot of the list from which the proof's lists were confirmed.
-  Slot last_list = 0;  ///< The slot of the list that signed the proof.
+  std::uint64_t kept_size = 0;                     ///< The size of the kept head.
+  ListSummary kept_list = {};                      ///< The last signer list in the kept file.
+  std::optional<ListSummary> smallest_list = {};   ///< The later list with the fewest signers.
+  std::vector<std::uint64_t> unlinked_sizes = {};  ///< Sizes of the heads that had no path.
+  Revision next_revision = 0;                      ///< See Audit::NextRevision.
+  std::optional<RecoveryId> recovery = {};         ///< The last recovery that the kept file claims.
+  Head baseline =
+      {};  ///< The kept head or earlier proof's head that the proof was checked against.
+  Slot baseline_list = 0;  ///< The slot of the list from which the proof's lists were confirmed.
+  Slot last_list = 0;      ///< The slot of the list that signed the proof.
 };
 
 /// What a proof establishes once CheckProof has accepted it.
-struct Proven {
+struct VerifiedProof {
   SignedHead head;
   Signers signers;  ///< The signer list of `head`, according to the proof.
   BlockHeader block;
   Hash hash;
-  std::optional<ProvenRequest> request;
+  std::optional<VerifiedRequest> request;
   OlderRoot older;  ///< Only the proof of a head can have an older root.
   std::optional<Statement> statement = {};
-  std::vector<ProvenList> lists = {};
+  std::vector<VerifiedList> lists = {};
   // These slots are 0 if there is no such block. CheckAgainstKnownHead (known_head.h) updates them.
-  Slot abandoned = 0;   ///< A recovery that this history reaches past but does not contain.
-  Slot superseded = 0;  ///< An accepted recovery after the head.
-  Slot retired = 0;  ///< The first key change after the head; `retired_time` is its block's time.
+  Slot abandoned_at = 0;   ///< A recovery that this history reaches past but does not contain.
+  Slot superseded_at = 0;  ///< An accepted recovery after the head.
+  Slot retired_at =
+      0;  ///< The first key change after the head; `retired_time` is its block's time.
   Micros retired_time = 0;
   // CheckAgainstKnownHead also sets these.
   bool is_older = false;        ///< The head is older than the known head.
-  bool is_untied = false;       ///< Nothing shows that both heads belong to one history.
+  bool may_diverge = false;     ///< Nothing shows that both heads belong to one history.
   bool is_unconfirmed = false;  ///< No majority of the known head's keys confirms the later keys.
   OlderRoot after = {};         ///< Copied from Proof::after.
-  std::optional<Continuation> continued = {};  ///< Set by Audit::Check.
+  std::optional<Continuation> continuation = {};  ///< Set by Audit::Check.
 
   /// Returns the root that the history had at this size, if the proof shows it.
   [[nodiscard]] std::optional<Hash> RootAt(std::uint64_t size) const;
   /// Returns true if the history covers `list_slot` and provably does not have that list there.
-  [[nodiscard]] bool Lacks(Slot list_slot, const Hash& list_hash) const;
+  [[nodiscard]] bool ExcludesList(Slot list_slot, const Hash& list_hash) const;
 };
 
 /// Returns the cluster key and the recoveries that the proof itself claims. They are unverified:
 /// the user must compare them with trusted values.
-[[nodiscard]] Trusted ClaimedBy(const Proof& proof);
+[[nodiscard]] TrustAnchors ClaimedAnchors(const Proof& proof);
 /// Returns the renewal (step 2 of the first leg) before which the proof omits signer lists, if any.
-[[nodiscard]] std::optional<Recovery> RenewalOf(const Proof& proof);
+[[nodiscard]] std::optional<RecoveryId> FindRenewal(const Proof& proof);
 /// Verifies a proof. Returns kIntegrity, describing the first defect, if the proof is invalid.
-[[nodiscard]] Result<Proven> CheckProof(const Proof& proof, const Trusted& trusted);
+[[nodiscard]] Result<VerifiedProof> CheckProof(const Proof& proof, const TrustAnchors& trusted);
 /// Returns the slot to which the cluster was restored if `later` has an accepted closing block that
 /// cuts off part of the history of `earlier`. `verified` is the result of verifying `earlier`.
 /// Requires: CheckProof accepted both proofs.
-[[nodiscard]] std::optional<Slot> RestoredBelow(const Proof& later, const Trusted& accepted,
-                                                const Proof& earlier, const Proven& proven);
+[[nodiscard]] std::optional<Slot> FindRestoredSlot(const Proof& later, const TrustAnchors& accepted,
+                                                   const Proof& earlier,
+                                                   const VerifiedProof& verified);
 
 }  // namespace cairn::chain

@@ -14,9 +14,9 @@
 namespace cairn::chain {
 
 /// The data that a node keeps in order to prove any block of its history.
-struct Archive {
-  SubtreeRoot history;            ///< From MakeSubtreeRootFn (history_tree.h).
-  std::vector<BlockPtr> changes;  ///< The blocks with a kIdentify request, ascending.
+struct ProofSource {
+  SubtreeRootFn history;              ///< From MakeSubtreeRootFn (history_tree.h).
+  std::vector<BlockPtr> key_changes;  ///< The blocks with a kIdentify request, ascending.
   /// Notes of heads in ascending order. For each key change but the first, there is a later head
   /// that a majority of the previous signers signed.
   std::vector<std::string> heads;
@@ -28,7 +28,7 @@ struct Archive {
 /// Proves the request at `index` of a decided block, with its value if `shown` is true. `head` is a
 /// note signed by a majority of the current signers. Returns kUsage if there is no such request or
 /// the head does not cover the block, and kUnavailable if data for the proof is missing.
-[[nodiscard]] Result<Proof> ProveRequest(const Archive& archive, const Block& block,
+[[nodiscard]] Result<Proof> ProveRequest(const ProofSource& source, const Block& block,
                                          std::uint32_t index, bool shown, const std::string& head);
 /// Builds the part of a receipt that needs only the block; RefreshProof completes it. Returns
 /// kUsage if the block has no such request.
@@ -36,11 +36,12 @@ struct Archive {
 /// Proves a head through one of its blocks. If `older` is between 1 and the head's size, the proof
 /// also shows the root at that size, for comparison with a saved head. Returns kCompacted if the
 /// hashes for that size were dropped.
-[[nodiscard]] Result<Proof> ProveHead(const Archive& archive, const Block& block,
+[[nodiscard]] Result<Proof> ProveHead(const ProofSource& source, const Block& block,
                                       std::uint64_t older, const std::string& head);
 /// Rebuilds `proof` under a newer head, using only the history and not the block. Returns
 /// kCompacted if the block's hash was dropped. Outside an audit, a renewal's block (recovery.h) is
 /// instead proven under the first stored head that covers it, through the lists before the renewal.
-[[nodiscard]] Result<Proof> Refresh(const Archive& archive, Proof proof, const std::string& head);
+[[nodiscard]] Result<Proof> RefreshProof(const ProofSource& source, Proof proof,
+                                         const std::string& head);
 
 }  // namespace cairn::chain

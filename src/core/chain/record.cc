@@ -111,12 +111,12 @@ bool IsHidden(std::string_view record) {
 Hash LeafOfHidden(std::string_view record) { return Reader(record.substr(1)).Digest(); }
 
 Status CheckRequest(const Request& request, Slot slot, std::string* committed) {
-  const api::OperationRow* row = api::FindOperation(request.op);
+  const api::OperationInfo* row = api::FindOperation(request.op);
   if (row == nullptr) {
     return Status::Integrity("operation " + std::to_string(static_cast<int>(request.op)) +
                              " is unknown to this program");
   }
-  if (slot < row->first || (row->last && slot > *row->last)) {
+  if (slot < row->first_slot || (row->last_slot && slot > *row->last_slot)) {
     return Status::Integrity("a " + std::string(row->name) + " request is at slot " +
                              std::to_string(slot) + ", where it is not allowed");
   }
@@ -135,7 +135,7 @@ Status CheckRequest(const Request& request, Slot slot, std::string* committed) {
     return Status::Ok();
   }
   const Status body =
-      row->of_clients && !row->has_key ? api::CheckBody(request.op, request.value) : Status::Ok();
+      row->is_client_op && !row->has_key ? api::CheckBody(request.op, request.value) : Status::Ok();
   return body.ok() ? Status::Ok() : Status::Integrity(body.message());
 }
 

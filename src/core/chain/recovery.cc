@@ -11,19 +11,19 @@ constexpr std::string_view kRenewalKey = "renew";
 
 }  // namespace
 
-std::string FormatRecovery(const Recovery& recovery) {
+std::string FormatRecovery(const RecoveryId& recovery) {
   return std::to_string(recovery.first) + ":" + recovery.second.Hex();
 }
 
-std::optional<Recovery> ParseRecovery(std::string_view word) {
-  const std::size_t colon = word.find(':');
+std::optional<RecoveryId> ParseRecovery(std::string_view text) {
+  const std::size_t colon = text.find(':');
   if (colon == std::string_view::npos) {
     return std::nullopt;
   }
   Slot slot = 0;
-  const char* const end = word.data() + colon;
-  const auto parsed = std::from_chars(word.data(), end, slot);
-  const std::optional<Hash> hash = ParseHash(word.substr(colon + 1));
+  const char* const end = text.data() + colon;
+  const auto parsed = std::from_chars(text.data(), end, slot);
+  const std::optional<Hash> hash = ParseHash(text.substr(colon + 1));
   return parsed.ptr == end && parsed.ec == std::errc() && hash
              ? std::optional(std::pair(slot, *hash))
              : std::nullopt;
@@ -50,7 +50,7 @@ Request MakeRenewalRequest(const SignerList& current) {
 }
 
 bool IsRenewal(const Request& request) {
-  return NamesSigners(request) && request.key == kRenewalKey;
+  return IsIdentifyRequest(request) && request.key == kRenewalKey;
 }
 
 Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,
@@ -59,7 +59,7 @@ Result<SignerList> SignersAfterRecovery(const SignerList& before, Slot slot,
   SignerList followed = before;
   if (IsRecovery(before, value) &&
       (named->regrouped || named->signers.size() == before.signers.size())) {
-    followed.last = std::max(before.last, named->last);
+    followed.last_slot = std::max(before.last_slot, named->last_slot);
   }
   return SignersAfter(followed, slot, value);
 }

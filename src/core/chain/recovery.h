@@ -18,15 +18,15 @@
 namespace cairn::chain {
 
 /// After this many lists since the last renewal, nodes warn and `cairn key recover` renews.
-inline constexpr std::size_t kKeyChangesToWarn = 500;
+inline constexpr std::size_t kKeyChangesWarnThreshold = 500;
 /// After this many lists, the leader renews automatically. Older releases read at most 1,000.
 inline constexpr std::size_t kMaxKeyChanges = 990;
 
 /// The slot and the hash of a recovery's block.
-using Recovery = std::pair<Slot, Hash>;
+using RecoveryId = std::pair<Slot, Hash>;
 /// Returns "SLOT:HASH", the argument of --accept-recovery.
-[[nodiscard]] std::string FormatRecovery(const Recovery& recovery);
-[[nodiscard]] std::optional<Recovery> ParseRecovery(std::string_view word);
+[[nodiscard]] std::string FormatRecovery(const RecoveryId& recovery);
+[[nodiscard]] std::optional<RecoveryId> ParseRecovery(std::string_view text);
 
 /// Returns true if replacing `named` of `members` keys leaves less than a majority unchanged.
 [[nodiscard]] bool IsRecovery(std::size_t named, std::size_t members);

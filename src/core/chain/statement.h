@@ -40,7 +40,7 @@
 namespace cairn::chain {
 
 /// The most entries, changes or events in one statement.
-inline constexpr std::size_t kMaxStatedItems = 10'000;
+inline constexpr std::size_t kMaxStatementItems = 10'000;
 
 /// A position among a key range's events. One revision's events may not fit into one statement.
 struct SpanPosition {
@@ -69,7 +69,7 @@ struct Question {
   friend bool operator==(const Question&, const Question&) = default;
 };
 
-struct StatedChange {
+struct StatementChange {
   enum class Kind : std::uint8_t { kPut = 1, kDelete = 2, kDeletes = 3 };
   Kind kind = Kind::kPut;
   std::string key = {};
@@ -77,10 +77,10 @@ struct StatedChange {
   std::string last = {};    ///< kDeletes: `count` keys from `key` to `last` were deleted.
   std::uint64_t count = 0;  ///< kDeletes.
 
-  friend bool operator==(const StatedChange&, const StatedChange&) = default;
+  friend bool operator==(const StatementChange&, const StatementChange&) = default;
 };
 
-struct StatedEntry {
+struct StatementEntry {
   std::string key = {};
   Hash digest = {};
   Revision created = 0;
@@ -88,10 +88,10 @@ struct StatedEntry {
   std::uint64_t version = 0;
   std::uint64_t lease = 0;
 
-  friend bool operator==(const StatedEntry&, const StatedEntry&) = default;
+  friend bool operator==(const StatementEntry&, const StatementEntry&) = default;
 };
 
-struct StatedEvent {
+struct StatementEvent {
   bool is_delete = false;
   std::string key = {};
   Revision revision = 0;
@@ -99,17 +99,17 @@ struct StatedEvent {
   Author author = {};
   Hash digest = {};  ///< SHA-256 of a put's value.
 
-  friend bool operator==(const StatedEvent&, const StatedEvent&) = default;
+  friend bool operator==(const StatementEvent&, const StatementEvent&) = default;
 };
 
 struct Statement {
   Question question = {};  ///< Its revision is 0 only for an outcome.
   /// For an outcome, the revision that the request created, or 0. Otherwise the head's revision.
   Revision revision = 0;
-  std::vector<StatedChange> changes = {};
-  std::vector<StatedEntry> entries = {};
-  std::string next = {};
-  std::vector<StatedEvent> events = {};
+  std::vector<StatementChange> changes = {};
+  std::vector<StatementEntry> entries = {};
+  std::string next_key = {};
+  std::vector<StatementEvent> events = {};
   SpanPosition next_position = {};  ///< Where the next part begins. Zeros in the last part.
   /// The last revision after which a restore or an import skipped revisions of the span, or 0.
   Revision skipped_after = 0;
@@ -137,8 +137,8 @@ struct SignedStatement {
 [[nodiscard]] std::string TextToSign(const Head& head, const Hash& digest);
 /// Decodes the statement. Returns kIntegrity if it is malformed, a signature is invalid, fewer than
 /// a majority of `signers` signed it under `head`, or a value does not match its digest.
-[[nodiscard]] Result<Statement> OpenStatement(const SignedStatement& stated, const Head& head,
-                                              const Signers& signers);
+[[nodiscard]] Result<Statement> VerifyStatement(const SignedStatement& signed_statement,
+                                                const Head& head, const Signers& signers);
 
 /// Returns the digest of the value that the statement shows for `key`, or nullopt if the request
 /// deleted the key. Returns kNotFound if the request changed no key or the key is proven absent,

@@ -10,7 +10,7 @@
 namespace cairn::checkpoint {
 
 /// Returns a base that holds a copy of `file`. Fails if ReadRevision fails.
-[[nodiscard]] inline Result<kv::Base> BaseOf(const FileReader& file) {
+[[nodiscard]] inline Result<kv::Base> MakeBase(const FileReader& file) {
   const Result<Revision> revision = ReadRevision(file);
   CAIRN_RETURN_IF_ERROR(revision.status());
   return kv::Base{

@@ -37,7 +37,7 @@ struct Source {
   /// Returns a decided block. Blocks below an older base come from that base (ReadBlock).
   std::function<Result<BlockPtr>(Slot slot)> block = {};
   /// Reads a history of at least slot + 1 blocks. Tiles that an older base dropped may be missing.
-  chain::ReadLevel levels = {};
+  chain::LevelReader levels = {};
 };
 
 /// Writes the whole file, with the table's cluster version. Returns kOther if the table is not at
@@ -73,7 +73,7 @@ struct Tile {
                                const std::function<bool(const Tile& tile)>& visit);
 /// Returns a reader for the history up to the file's slot. Each call of the reader loads one part,
 /// and returns no hashes if the part is damaged or the tile is not kept.
-[[nodiscard]] chain::ReadLevel LevelsOf(FileReader file);
+[[nodiscard]] chain::LevelReader MakeLevelReader(FileReader file);
 /// Reads all tiles and returns the history up to the file's slot. Returns kIntegrity if a full tile
 /// does not match its entry in the level above, or a kept block does not match its leaf.
 [[nodiscard]] Result<chain::HistoryTree> CheckHistory(const FileReader& file);

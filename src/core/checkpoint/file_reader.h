@@ -31,13 +31,13 @@ struct FoundRow {
 
 class FileReader {
  public:
-  using Visit = std::function<bool(const Row& row)>;
+  using Visitor = std::function<bool(const Row& row)>;
   /// Called on the reading thread whenever a part is found damaged.
-  using OnDamage = std::function<void(std::size_t part)>;
+  using DamageCallback = std::function<void(std::size_t part)>;
 
-  FileReader(IndexPtr index, ReadAt read, OnDamage on_damage = {});
+  FileReader(IndexPtr index, ReadAt read, DamageCallback on_damage = {});
   /// Opens a file that is held in memory.
-  static Result<FileReader> Of(std::string file);
+  static Result<FileReader> FromString(std::string file);
 
   [[nodiscard]] const IndexPtr& index() const { return index_; }
 
@@ -45,17 +45,17 @@ class FileReader {
   [[nodiscard]] Result<std::string> ReadPart(std::size_t part) const;
   /// Calls `visit` in order for each row in [from, to), until it returns false. An empty `to` means
   /// no limit. Each part is verified before its first row is visited.
-  [[nodiscard]] Status Scan(std::string_view from, std::string_view to, const Visit& visit) const;
+  [[nodiscard]] Status Scan(std::string_view from, std::string_view to, const Visitor& visit) const;
   /// Returns the row with `key` from a verified part, or kNotFound.
   [[nodiscard]] Result<FoundRow> Find(std::string_view key) const;
 
  private:
   /// Reads and verifies a part. The returned rows are views into `bytes`.
-  [[nodiscard]] Result<std::vector<Row>> Load(std::size_t part, std::string* bytes) const;
+  [[nodiscard]] Result<std::vector<Row>> LoadPart(std::size_t part, std::string* bytes) const;
 
   IndexPtr index_;
   ReadAt read_;
-  OnDamage on_damage_;
+  DamageCallback on_damage_;
 };
 
 }  // namespace cairn::checkpoint

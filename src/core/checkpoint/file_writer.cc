@@ -18,50 +18,51 @@ Status FileWriter::Add(const Row& row) {
   if (!status_.ok()) {
     return status_;
   }
-  if (filled_ == 0) {
-    entries_.String(row.key);
+  if (payload_bytes_ == 0) {
+    index_entries_.String(row.key);
   }
   last_key_ = row.key;
   AppendRow(row, &part_);
-  AppendHashed(row, &hashed_);
-  filled_ += row.bytes();
-  if (filled_ >= kFullPartBytes) {
-    status_ = EndPart();
+  AppendHashInput(row, &hash_input_);
+  payload_bytes_ += row.bytes();
+  if (payload_bytes_ >= kFullPartBytes) {
+    status_ = FlushPart();
   }
   return status_;
 }
 
-Status FileWriter::EndPart() {
-  entries_.Digest(chain::Sha256(hashed_.bytes()));
+Status FileWriter::FlushPart() {
+  index_entries_.Digest(chain::Sha256(hash_input_.bytes()));
   lengths_.U32(static_cast<std::uint32_t>(part_.bytes().size()));
-  if (kIndexStartBytes + entries_.bytes().size() + lengths_.bytes().size() > kMaxIndexBytes) {
+  if (kIndexHeaderBytes + index_entries_.bytes().size() + lengths_.bytes().size() >
+      kMaxIndexBytes) {
     return Status::Other("the state at slot " + std::to_string(slot_) +
                          " is too large for the index of a checkpoint");
   }
-  Status status = parts_ == 0 ? sink_(kFileStart) : Status::Ok();
+  Status status = part_count_ == 0 ? sink_(kFileHeader) : Status::Ok();
   if (status.ok()) {
     status = sink_(part_.bytes());
   }
-  ++parts_;
+  ++part_count_;
   part_.Clear();
-  hashed_.Clear();
-  filled_ = 0;
+  hash_input_.Clear();
+  payload_bytes_ = 0;
   return status;
 }
 
 Result<IndexPtr> FileWriter::Finish() {
-  if (status_.ok() && filled_ > 0) {
-    status_ = EndPart();
+  if (status_.ok() && payload_bytes_ > 0) {
+    status_ = FlushPart();
   }
   if (!status_.ok()) {
     return status_;
   }
   Writer w;
-  w.U32(version_).U64(slot_).U32(parts_).Raw(entries_.Take()).Raw(lengths_.Take());
+  w.U32(version_).U64(slot_).U32(part_count_).Raw(index_entries_.Take()).Raw(lengths_.Take());
   Result<IndexPtr> index = ParseIndex(w.Take());
   status_ = index.ok() ? sink_(index.value()->bytes()) : Status::Other(index.status().message());
   if (status_.ok()) {
-    status_ = sink_(index.value()->FileEnd());
+    status_ = sink_(index.value()->EncodeFooter());
   }
   return status_.ok() ? std::move(index) : status_;
 }

@@ -28,7 +28,7 @@ class FileWriter {
   Result<IndexPtr> Finish();
 
  private:
-  Status EndPart();
+  Status FlushPart();
 
   ClusterVersion version_;
   Slot slot_;
@@ -36,10 +36,10 @@ class FileWriter {
   Status status_;
   std::string last_key_;
   Writer part_;
-  Writer hashed_;
-  std::size_t filled_ = 0;  // keys, heads and values of part_
-  std::uint32_t parts_ = 0;
-  Writer entries_;
+  Writer hash_input_;
+  std::size_t payload_bytes_ = 0;  // keys, heads and values of part_
+  std::uint32_t part_count_ = 0;
+  Writer index_entries_;
   Writer lengths_;
 };
 

@@ -24,11 +24,11 @@
 namespace cairn::checkpoint {
 
 /// The bytes before the first part. The last byte is the format version.
-inline constexpr std::string_view kFileStart = "cairnckp\x01";
+inline constexpr std::string_view kFileHeader = "cairnckp\x01";
 /// The size of the cluster version, slot and count that start an index.
-inline constexpr std::size_t kIndexStartBytes = 16;
+inline constexpr std::size_t kIndexHeaderBytes = 16;
 /// The size of the index offset that ends the file.
-inline constexpr std::size_t kFileEndBytes = 8;
+inline constexpr std::size_t kFooterBytes = 8;
 /// With 100-byte keys, an index takes 2 MB per GB of the file. It can therefore exceed a message,
 /// and must be sent in chunks.
 inline constexpr std::size_t kMaxIndexBytes = std::size_t{1} << 30;
@@ -37,7 +37,7 @@ inline constexpr std::size_t kMaxIndexBytes = std::size_t{1} << 30;
 class Index {
  public:
   /// Returns kIntegrity if the slot or the digest differs.
-  [[nodiscard]] Status Expect(Slot slot, const Hash& digest) const;
+  [[nodiscard]] Status CheckSlotAndDigest(Slot slot, const Hash& digest) const;
 
   /// The file holds the state after the block at this slot.
   [[nodiscard]] Slot slot() const { return slot_; }
@@ -47,24 +47,26 @@ class Index {
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
 
   /// Parts are numbered from 0. The accessors below require part < part_count().
-  [[nodiscard]] std::size_t parts() const { return entries_.size(); }
+  [[nodiscard]] std::size_t part_count() const { return entries_.size(); }
   [[nodiscard]] std::string_view FirstKey(std::size_t part) const;
-  [[nodiscard]] Hash HashOf(std::size_t part) const;
-  [[nodiscard]] std::uint64_t OffsetOf(std::size_t part) const { return entries_.at(part).offset; }
-  [[nodiscard]] std::size_t LengthOf(std::size_t part) const { return entries_.at(part).length; }
+  [[nodiscard]] Hash PartHash(std::size_t part) const;
+  [[nodiscard]] std::uint64_t PartOffset(std::size_t part) const {
+    return entries_.at(part).offset;
+  }
+  [[nodiscard]] std::size_t PartLength(std::size_t part) const { return entries_.at(part).length; }
   /// Returns the only part that can contain `key`.
-  [[nodiscard]] std::size_t PartOf(std::string_view key) const;
+  [[nodiscard]] std::size_t FindPart(std::string_view key) const;
 
   /// Returns the offset of the index in the file.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
-  [[nodiscard]] std::uint64_t file_bytes() const { return offset_ + bytes_.size() + kFileEndBytes; }
-  [[nodiscard]] std::string FileEnd() const;
+  [[nodiscard]] std::uint64_t file_bytes() const { return offset_ + bytes_.size() + kFooterBytes; }
+  [[nodiscard]] std::string EncodeFooter() const;
 
   /// Verifies untrusted `bytes` as part number `part`, and returns its rows as views into `bytes`.
   /// Returns kIntegrity for a wrong number, length, format, key or hash, or an erased value.
-  [[nodiscard]] Result<std::vector<Row>> Open(std::size_t part, std::string_view bytes) const;
-  [[nodiscard]] Status Check(std::size_t part, std::string_view bytes) const {
-    return Open(part, bytes).status();
+  [[nodiscard]] Result<std::vector<Row>> VerifyPart(std::size_t part, std::string_view bytes) const;
+  [[nodiscard]] Status CheckPart(std::size_t part, std::string_view bytes) const {
+    return VerifyPart(part, bytes).status();
   }
 
  private:
@@ -72,11 +74,11 @@ class Index {
   struct Entry {
     std::uint64_t offset = 0;
     std::uint32_t length = 0;
-    std::uint32_t at = 0;  // offset of the part's first key in bytes_
+    std::uint32_t key_offset = 0;  // offset of the part's first key in bytes_
   };
 
   Index() = default;
-  [[nodiscard]] std::string_view KeyOf(const Entry& entry) const;
+  [[nodiscard]] std::string_view EntryKey(const Entry& entry) const;
 
   std::string bytes_;
   std::vector<Entry> entries_;

@@ -10,85 +10,85 @@ namespace cairn::checkpoint {
 namespace {
 
 /// An entry's bytes besides its key: the key's length, the part's hash and the part's length.
-constexpr std::size_t kEntryBytesButTheKey = 4 + sizeof(Hash::bytes) + 4;
+constexpr std::size_t kEntryOverheadBytes = 4 + sizeof(Hash::bytes) + 4;
 /// The size of one row with a one-byte key.
-constexpr std::size_t kLeastPartBytes = 3 * 4 + 1 + 1;
+constexpr std::size_t kMinPartBytes = 3 * 4 + 1 + 1;
 
-Status WrongIndex(std::string_view how) {
+Status CorruptIndexError(std::string_view how) {
   return Status::Integrity("the index of a checkpoint " + std::string(how));
 }
 
 }  // namespace
 
-IndexParser::IndexParser(std::uint64_t bytes) : bytes_(bytes) {
-  index_.offset_ = kFileStart.size();
-  digest_.Add(kFileStart.substr(0, kFileStart.size() - 1));
+IndexParser::IndexParser(std::uint64_t total_bytes) : total_bytes_(total_bytes) {
+  index_.offset_ = kFileHeader.size();
+  digest_.Add(kFileHeader.substr(0, kFileHeader.size() - 1));
 }
 
-Status IndexParser::Add(std::string_view piece) {
-  if (bytes_ > kMaxIndexBytes || piece.size() > bytes_ - added()) {
-    return WrongIndex("is too large");
+Status IndexParser::Add(std::string_view chunk) {
+  if (total_bytes_ > kMaxIndexBytes || chunk.size() > total_bytes_ - bytes_added()) {
+    return CorruptIndexError("is too large");
   }
-  index_.bytes_.append(piece);
-  const std::size_t from = at_;
-  Status status = count_ == 0 ? ReadStart() : Status::Ok();
-  status = status.ok() ? ReadKeys() : status;
-  digest_.Add(std::string_view(index_.bytes_).substr(from, at_ - from));
-  return status.ok() && index_.parts() == count_ ? ReadLengths() : status;
+  index_.bytes_.append(chunk);
+  const std::size_t from = offset_;
+  Status status = part_count_ == 0 ? ParseHeader() : Status::Ok();
+  status = status.ok() ? ParseKeys() : status;
+  digest_.Add(std::string_view(index_.bytes_).substr(from, offset_ - from));
+  return status.ok() && index_.part_count() == part_count_ ? ParseLengths() : status;
 }
 
-Status IndexParser::ReadStart() {
-  if (added() < kIndexStartBytes) {
+Status IndexParser::ParseHeader() {
+  if (bytes_added() < kIndexHeaderBytes) {
     return Status::Ok();
   }
   Reader r(index_.bytes_);
   index_.version_ = r.U32();
   index_.slot_ = r.U64();
   const std::uint64_t count = r.U32();
-  const std::uint64_t rest = bytes_ - kIndexStartBytes;
-  if (index_.version_ < kFirstVersion || count == 0 || rest < count * (kEntryBytesButTheKey + 1) ||
-      rest > count * (kEntryBytesButTheKey + kMaxRowKeyBytes)) {
-    return WrongIndex("names no version, or a number of parts that does not fit its length");
+  const std::uint64_t rest = total_bytes_ - kIndexHeaderBytes;
+  if (index_.version_ < kFirstVersion || count == 0 || rest < count * (kEntryOverheadBytes + 1) ||
+      rest > count * (kEntryOverheadBytes + kMaxRowKeyBytes)) {
+    return CorruptIndexError("names no version, or a number of parts that does not fit its length");
   }
   // Reserving avoids later copies, and a page uses no memory until its bytes arrive.
-  index_.bytes_.reserve(bytes_);
+  index_.bytes_.reserve(total_bytes_);
   index_.entries_.reserve(count);
-  count_ = count;
-  at_ = kIndexStartBytes;
+  part_count_ = count;
+  offset_ = kIndexHeaderBytes;
   return Status::Ok();
 }
 
-Status IndexParser::ReadKeys() {
+Status IndexParser::ParseKeys() {
   std::vector<Index::Entry>& entries = index_.entries_;
-  while (entries.size() < count_) {
-    Reader r(std::string_view(index_.bytes_).substr(at_));
+  while (entries.size() < part_count_) {
+    Reader r(std::string_view(index_.bytes_).substr(offset_));
     const std::uint32_t length = r.U32();
     if (r.ok() && (length == 0 || length > kMaxRowKeyBytes)) {
-      return WrongIndex("has a key that is empty or too long");
+      return CorruptIndexError("has a key that is empty or too long");
     }
     const std::string_view key = r.Raw(length);
     r.Digest();
     if (!r.ok()) {
       break;
     }
-    if (!entries.empty() && key <= index_.KeyOf(entries.back())) {
-      return WrongIndex("has a key that is out of order");
+    if (!entries.empty() && key <= index_.EntryKey(entries.back())) {
+      return CorruptIndexError("has a key that is out of order");
     }
-    entries.push_back({.at = static_cast<std::uint32_t>(at_)});
-    at_ = added() - r.left();
+    entries.push_back({.key_offset = static_cast<std::uint32_t>(offset_)});
+    offset_ = bytes_added() - r.left();
   }
   return Status::Ok();
 }
 
-Status IndexParser::ReadLengths() {
-  for (; measured_ < count_ && added() - at_ >= sizeof(std::uint32_t);
-       at_ += sizeof(std::uint32_t)) {
-    Index::Entry& entry = index_.entries_[measured_++];
+Status IndexParser::ParseLengths() {
+  for (; lengths_parsed_ < part_count_ && bytes_added() - offset_ >= sizeof(std::uint32_t);
+       offset_ += sizeof(std::uint32_t)) {
+    Index::Entry& entry = index_.entries_[lengths_parsed_++];
     entry.offset = index_.offset_;
-    entry.length = Reader(std::string_view(index_.bytes_).substr(at_)).U32();
-    if (entry.length < (measured_ == count_ ? kLeastPartBytes : kFullPartBytes) ||
+    entry.length = Reader(std::string_view(index_.bytes_).substr(offset_)).U32();
+    if (entry.length < (lengths_parsed_ == part_count_ ? kMinPartBytes : kFullPartBytes) ||
         entry.length > kMaxPartBytes) {
-      return WrongIndex("has a length that no part can have");
+      return CorruptIndexError("has a length that no part can have");
     }
     index_.offset_ += entry.length;
   }
@@ -96,8 +96,8 @@ Status IndexParser::ReadLengths() {
 }
 
 Result<IndexPtr> IndexParser::Finish() {
-  if (count_ == 0 || measured_ < count_ || at_ != bytes_) {
-    return WrongIndex("is cut off, or has bytes after its end");
+  if (part_count_ == 0 || lengths_parsed_ < part_count_ || offset_ != total_bytes_) {
+    return CorruptIndexError("is cut off, or has bytes after its end");
   }
   index_.digest_ = digest_.Finish();
   return std::make_shared<const Index>(std::move(index_));
@@ -105,8 +105,8 @@ Result<IndexPtr> IndexParser::Finish() {
 
 Result<IndexPtr> ParseIndex(std::string_view bytes) {
   IndexParser parser(bytes.size());
-  const Status added = parser.Add(bytes);
-  return added.ok() ? parser.Finish() : added;
+  const Status status = parser.Add(bytes);
+  return status.ok() ? parser.Finish() : status;
 }
 
 }  // namespace cairn::checkpoint

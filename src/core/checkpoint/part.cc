@@ -25,14 +25,14 @@ void AppendRow(const Row& row, Writer* part) {
   }
 }
 
-void AppendHashed(const Row& row, Writer* hashed) {
-  hashed->String(row.key).String(row.head).U32(static_cast<std::uint32_t>(row.value.size()));
+void AppendHashInput(const Row& row, Writer* hash_input) {
+  hash_input->String(row.key).String(row.head).U32(static_cast<std::uint32_t>(row.value.size()));
   if (!row.value.empty()) {
-    hashed->Digest(row.erased ? *row.erased : chain::Sha256(row.value));
+    hash_input->Digest(row.erased ? *row.erased : chain::Sha256(row.value));
   }
 }
 
-std::optional<Row> TakeRow(Reader* part) {
+std::optional<Row> DecodeRow(Reader* part) {
   Row row;
   row.key = part->String();
   row.head = part->String();
@@ -49,34 +49,34 @@ std::optional<Row> TakeRow(Reader* part) {
 
 Result<std::vector<Row>> ParsePart(std::string_view part) {
   std::vector<Row> rows;
-  const auto wrong = [&rows](std::string_view how) {
+  const auto corrupt = [&rows](std::string_view how) {
     return Status::Integrity("row " + std::to_string(rows.size()) + " " + std::string(how));
   };
   Reader r(part);
-  std::size_t filled = 0;
+  std::size_t payload_bytes = 0;
   do {
-    if (filled >= kFullPartBytes) {
-      return wrong("follows the row that fills the part");
+    if (payload_bytes >= kFullPartBytes) {
+      return corrupt("follows the row that fills the part");
     }
-    const std::optional<Row> row = TakeRow(&r);
+    const std::optional<Row> row = DecodeRow(&r);
     if (!row) {
-      return wrong("is cut off or malformed");
+      return corrupt("is cut off or malformed");
     }
     if (!rows.empty() && row->key <= rows.back().key) {
-      return wrong("is out of order");
+      return corrupt("is out of order");
     }
-    filled += row->bytes();
+    payload_bytes += row->bytes();
     rows.push_back(*row);
   } while (!r.AtEnd());
   return rows;
 }
 
-Hash HashOfPart(const std::vector<Row>& rows) {
-  Writer hashed;
+Hash ComputePartHash(const std::vector<Row>& rows) {
+  Writer hash_input;
   for (const Row& row : rows) {
-    AppendHashed(row, &hashed);
+    AppendHashInput(row, &hash_input);
   }
-  return chain::Sha256(hashed.bytes());
+  return chain::Sha256(hash_input.bytes());
 }
 
 }  // namespace cairn::checkpoint

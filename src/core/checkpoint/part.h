@@ -44,13 +44,13 @@ struct Row {
 [[nodiscard]] bool IsWellFormed(const Row& row);
 void AppendRow(const Row& row, Writer* part);
 /// Appends the row's contribution to the input of its part's hash.
-void AppendHashed(const Row& row, Writer* hashed);
+void AppendHashInput(const Row& row, Writer* hash_input);
 /// Reads what AppendRow wrote. Returns nullopt if the row is truncated or malformed.
-[[nodiscard]] std::optional<Row> TakeRow(Reader* part);
+[[nodiscard]] std::optional<Row> DecodeRow(Reader* part);
 
 /// Returns the rows as views into `part`. Returns kIntegrity if there are none, or a row is
 /// malformed, out of order or added to a full part. Only Index::VerifyPart checks the hash.
 [[nodiscard]] Result<std::vector<Row>> ParsePart(std::string_view part);
-[[nodiscard]] Hash HashOfPart(const std::vector<Row>& rows);
+[[nodiscard]] Hash ComputePartHash(const std::vector<Row>& rows);
 
 }  // namespace cairn::checkpoint

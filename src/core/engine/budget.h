@@ -25,12 +25,12 @@ class Budget {
       return true;
     }
     const auto found = by_client_.find(client->name);
-    const std::size_t own = found == by_client_.end() ? 0 : found->second;
-    const std::size_t left_by_others = total_ - (used_ - own);
-    return own + amount <= left_by_others - left_by_others / 4;
+    const std::size_t client_used = found == by_client_.end() ? 0 : found->second;
+    const std::size_t left_by_others = total_ - (used_ - client_used);
+    return client_used + amount <= left_by_others - left_by_others / 4;
   }
 
-  void Take(const api::Caller* client, std::size_t amount = 1) {
+  void Acquire(const api::Caller* client, std::size_t amount = 1) {
     used_ += amount;
     if (client != nullptr && amount > 0) {
       by_client_[client->name] += amount;
@@ -43,9 +43,9 @@ class Budget {
     if (client == nullptr || amount == 0) {
       return;
     }
-    std::size_t& own = by_client_.at(client->name);
-    own -= amount;
-    if (own == 0) {
+    std::size_t& client_used = by_client_.at(client->name);
+    client_used -= amount;
+    if (client_used == 0) {
       by_client_.erase(client->name);
     }
   }

@@ -8,14 +8,14 @@ namespace {
 
 constexpr Micros kHeldAnswerTimeout = 2 * kSecond;
 
-bool ReadsTheStore(const api::CallBody& call) {
+bool ReadsStore(const api::CallBody& call) {
   return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call);
 }
 
 /// Returns whether the call is answered from local data, which go stale on a removed node. That
 /// includes the slot in a Welcome: the members would treat a session that began there as forgotten.
-bool NeedsAMember(const api::CallBody& call) {
+bool RequiresMembership(const api::CallBody& call) {
   return std::holds_alternative<api::Hello>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call) ||
          std::holds_alternative<api::ReceiptCall>(call) ||
@@ -24,7 +24,7 @@ bool NeedsAMember(const api::CallBody& call) {
 
 /// Returns whether the replica holds the call until there is a leader, which may be after the
 /// cluster has formed.
-bool AwaitsALeader(const api::CallBody& call) {
+bool WaitsForLeader(const api::CallBody& call) {
   const auto* const range = std::get_if<api::RangeCall>(&call);
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
          std::holds_alternative<api::LeaseCall>(call) ||
@@ -44,10 +44,10 @@ bool LeadsToRecentReads(const InboundCall& call) {
 
 }  // namespace
 
-void Calls::Take(InboundCall&& call) {
+void Calls::HandleCall(InboundCall&& call) {
   Clients& clients = *env_->clients;
-  if ((NeedsAMember(call.body) && replica_->removed() != 0) ||
-      (call.cluster_unconfirmed && AwaitsALeader(call.body))) {
+  if ((RequiresMembership(call.body) && replica_->removed() != 0) ||
+      (call.cluster_unconfirmed && WaitsForLeader(call.body))) {
     clients.Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
@@ -57,7 +57,7 @@ void Calls::Take(InboundCall&& call) {
     reads_.ExpectRecentReads();
   }
   if (auto* const write = std::get_if<api::Write>(&call.body)) {
-    replica_->Submit(Begin(call, RequestKind::kWrite), std::move(write->request));
+    replica_->Submit(TrackRequest(call, RequestKind::kWrite), std::move(write->request));
   } else if (std::holds_alternative<api::Read>(call.body) && clients.CanReply(call.address) &&
              !env_->machine->paused()) {
     BeginGet(call);
@@ -66,7 +66,7 @@ void Calls::Take(InboundCall&& call) {
   }
 }
 
-replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
+replica::Token Calls::TrackRequest(const InboundCall& call, RequestKind kind) {
   const Micros now = env_->clock->Now();
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
@@ -74,35 +74,37 @@ replica::Token Calls::Begin(const InboundCall& call, RequestKind kind) {
   if (awaits_apply) {  // A leader before release 0.6 does not infer this from a forwarded write.
     replica_->NoteWatched(replica::kWatchedAfterWrite);
   }
-  return open_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply}).first->first;
+  return open_requests_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply})
+      .first->first;
 }
 
 void Calls::BeginGet(InboundCall& call) {
   std::string& key = std::get<api::Read>(call.body).key;
   // The current value predicts the size of the reply.
-  env_->clients->ReserveReply(&call.address, kSmallReply + env_->machine->store().SizeOf(key));
-  replica_->Read(Begin(call, RequestKind::kRead), std::move(key), call.author());
+  env_->clients->ReserveReply(&call.address,
+                              kSmallReplyBytes + env_->machine->store().ApproximateSize(key));
+  replica_->Read(TrackRequest(call, RequestKind::kRead), std::move(key), call.author());
 }
 
-bool Calls::Answer(replica::LocalAnswer answer) {
-  const auto request = open_.extract(answer.token);
+bool Calls::HandleAnswer(replica::LocalAnswer answer) {
+  const auto request = open_requests_.extract(answer.token);
   if (request.empty()) {
-    return reads_.TakeReadPoint(answer);
+    return reads_.OnReadPoint(answer);
   }
   const OpenRequest& open = request.mapped();
-  hooks_.answered(open, &answer.answer);
+  hooks_.on_answer(open, &answer.answer);
   if (open.awaits_apply && answer.answer.slot > env_->machine->applied()) {
     const Slot slot = answer.answer.slot;
-    held_.emplace(slot, HeldAnswer{open.from, std::move(answer.answer),
-                                   env_->clock->Now() + kHeldAnswerTimeout});
+    held_answers_.emplace(slot, HeldAnswer{open.address, std::move(answer.answer),
+                                           env_->clock->Now() + kHeldAnswerTimeout});
   } else {
-    env_->clients->Reply(open.from, std::move(answer.answer));
+    env_->clients->Reply(open.address, std::move(answer.answer));
   }
   return true;
 }
 
 void Calls::ReleaseHeld(Slot applied, Micros now) {
-  std::erase_if(held_, [&](const auto& entry) {
+  std::erase_if(held_answers_, [&](const auto& entry) {
     const auto& [slot, held] = entry;
     const bool is_due = slot <= applied || now >= held.deadline;
     if (is_due) {
@@ -115,29 +117,29 @@ void Calls::ReleaseHeld(Slot applied, Micros now) {
 void Calls::EndTurn() {
   Clients& clients = *env_->clients;
   const Micros now = env_->clock->Now();
-  if (!held_.empty() || watches_.size() > 0) {
+  if (!held_answers_.empty() || watches_.size() > 0) {
     replica_->NoteWatched(watches_.size() > 0 ? kSecond : replica::kWatchedAfterWrite);
   }
-  if (!held_.empty()) {
+  if (!held_answers_.empty()) {
     const bool is_disk_full = replica_->LeaderHint() != 0 && !replica_->Learns();
     ReleaseHeld(is_disk_full ? ~Slot{0} : env_->machine->applied(), now);
   }
-  reads_.Work(now);
+  reads_.Poll(now);
   if (!env_->machine->paused()) {
-    for (InboundCall& call : std::exchange(paused_, {})) {
+    for (InboundCall& call : std::exchange(paused_reads_, {})) {
       clients.Defer(std::move(call));
     }
   }
   // Each kind of work has its own time limit, so that a long index build delays no other call.
-  const TimeIsUp history_limit = env_->clock->Limit(kQuestionsTime / 2);
-  watches_.Work(now, history_limit);
-  index_.Work(now, history_limit);
+  const TimeIsUp history_limit = env_->clock->StartTimeLimit(kQueryTimeBudget / 2);
+  watches_.Poll(now, history_limit);
+  index_.Poll(now, history_limit);
   if (watches_.HasWork()) {
-    watches_.CatchUp(now, env_->clock->Limit(kQuestionsTime / 2));
+    watches_.CatchUp(now, env_->clock->StartTimeLimit(kQueryTimeBudget / 2));
   }
-  hooks_.prove(env_->clock->Limit(kQuestionsTime / 2));
+  hooks_.advance_proofs(env_->clock->StartTimeLimit(kQueryTimeBudget / 2));
   if (clients.CanServeDeferred()) {
-    const TimeIsUp time_is_up = env_->clock->Limit(kQuestionsTime / 2);
+    const TimeIsUp time_is_up = env_->clock->StartTimeLimit(kQueryTimeBudget / 2);
     clients.ServeDeferred([&](InboundCall& call) { return Serve(call, time_is_up); }, time_is_up);
     reads_.RequestReadPoints([this](const Author& author) {
       replica_->FindReadPoint(next_token_, author);
@@ -147,19 +149,19 @@ void Calls::EndTurn() {
   clients.Flush();
 }
 
-void Calls::WorkAhead() {
-  const Micros began = env_->clock->Now();
+void Calls::RunBackgroundWork() {
+  const Micros start = env_->clock->Now();
   // Also under load: a watch that lagged may lag again, and an outdated index wastes disk space.
-  if (ahead_.IsDue(began) &&
+  if (background_limiter_.IsDue(start) &&
       (replica_->IsIdle() || (watches_.size() > 0 && index_.IsNeeded()) || index_.IsSeeding())) {
-    index_.WorkAhead(env_->clock->Limit(kAheadTime));
-    ahead_.Took(began, env_->clock->Now());
+    index_.BuildAhead(env_->clock->StartTimeLimit(kBackgroundTimeBudget));
+    background_limiter_.RecordWork(start, env_->clock->Now());
   }
 }
 
 std::size_t Calls::Serve(InboundCall& call, const TimeIsUp& time_is_up) {
-  if (env_->machine->paused() && ReadsTheStore(call.body)) {
-    paused_.push_back(std::move(call));
+  if (env_->machine->paused() && ReadsStore(call.body)) {
+    paused_reads_.push_back(std::move(call));
     return 0;
   }
   if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
@@ -173,13 +175,13 @@ std::size_t Calls::Serve(InboundCall& call, const TimeIsUp& time_is_up) {
   if (std::holds_alternative<api::Read>(call.body)) {
     BeginGet(call);
   } else if (const auto* const lease = std::get_if<api::LeaseCall>(&call.body)) {
-    replica_->AskLease(Begin(call, RequestKind::kLease), *lease, call.author());
+    replica_->AskLease(TrackRequest(call, RequestKind::kLease), *lease, call.author());
   } else if (const auto* const manage = std::get_if<api::ManageCall>(&call.body)) {
-    replica_->Manage(Begin(call, RequestKind::kRead), *manage, call.author());
+    replica_->Manage(TrackRequest(call, RequestKind::kRead), *manage, call.author());
   } else {
     return hooks_.serve(call);
   }
-  return kSmallReply;
+  return kSmallReplyBytes;
 }
 
 std::size_t Calls::ServeStaleGet(const InboundCall& call) {
@@ -192,14 +194,15 @@ std::size_t Calls::ServeStaleGet(const InboundCall& call) {
     answer.code = Code::kNotFound;
     answer.message = "there is no such key at node " + std::to_string(env_->node);
   }
-  const std::size_t bytes = kSmallReply + answer.value.size();
+  const std::size_t bytes = kSmallReplyBytes + answer.value.size();
   env_->clients->Reply(call.address, std::move(answer));
   return bytes;
 }
 
 std::size_t Calls::CountOpenWrites() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      open_, [](const auto& request) { return request.second.kind == RequestKind::kWrite; }));
+  return static_cast<std::size_t>(std::ranges::count_if(open_requests_, [](const auto& request) {
+    return request.second.kind == RequestKind::kWrite;
+  }));
 }
 
 }  // namespace cairn::engine

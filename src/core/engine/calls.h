@@ -11,7 +11,7 @@
 
 #include "core/engine/reads.h"
 #include "core/engine/request_kind.h"
-#include "core/engine/shares.h"
+#include "core/engine/time_budgets.h"
 #include "core/engine/watches.h"
 #include "core/replica/replica.h"
 
@@ -20,31 +20,31 @@ namespace cairn::engine {
 class Calls {
  public:
   struct OpenRequest {
-    ReturnAddress from;
+    ReturnAddress address;
     RequestKind kind;
-    Micros since;
+    Micros start_time;
     bool awaits_apply;
   };
   struct Hooks {
     /// Serves a call that the engine does not handle. Returns the approximate size of the reply.
     std::function<std::size_t(InboundCall&)> serve;
     /// Works on pending proofs. Called once per turn.
-    std::function<void(const TimeIsUp&)> prove;
+    std::function<void(const TimeIsUp&)> advance_proofs;
     /// Called with each answer of the replica before it is sent. May change the answer.
-    std::function<void(const OpenRequest&, api::Answer*)> answered = [](const auto&, auto*) {};
+    std::function<void(const OpenRequest&, api::Answer*)> on_answer = [](const auto&, auto*) {};
   };
   /// The pointers are not owned. Tokens must not repeat those of an earlier process run.
   Calls(const Environment* env, replica::Replica* replica, replica::Token first_token, Hooks hooks)
       : env_(env), replica_(replica), hooks_(std::move(hooks)), next_token_(first_token) {}
 
   /// Starts or defers a call. Requires: the caller's permission has been checked.
-  void Take(InboundCall&& call);
+  void HandleCall(InboundCall&& call);
   /// Passes an answer of the replica to its client. Returns false if no call has its token.
-  bool Answer(replica::LocalAnswer answer);
+  bool HandleAnswer(replica::LocalAnswer answer);
   /// Serves deferred calls within the time budgets, and sends all replies. Call after each turn.
   void EndTurn();
   /// Extends and sweeps the version index for up to 1 ms, if due. Call only after EndTurn.
-  void WorkAhead();
+  void RunBackgroundWork();
 
   /// Returns whether the next EndTurn has work even without a new event.
   [[nodiscard]] bool HasWork() const {
@@ -52,13 +52,15 @@ class Calls {
            env_->clients->CanServeDeferred();
   }
   /// Returns whether any request to the replica still lacks its reply.
-  [[nodiscard]] bool HasOpenRequests() const { return !open_.empty() || !held_.empty(); }
-  [[nodiscard]] std::size_t open_requests() const { return open_.size(); }
+  [[nodiscard]] bool HasOpenRequests() const {
+    return !open_requests_.empty() || !held_answers_.empty();
+  }
+  [[nodiscard]] std::size_t open_requests() const { return open_requests_.size(); }
   [[nodiscard]] std::size_t CountOpenWrites() const;
   [[nodiscard]] replica::Token NewToken() { return next_token_++; }
   [[nodiscard]] Reads& reads() { return reads_; }
   [[nodiscard]] const Watches& watches() const { return watches_; }
-  [[nodiscard]] const IndexKeeper& index() const { return index_; }
+  [[nodiscard]] const IndexManager& index() const { return index_; }
 
  private:
   /// An answer that waits until this node has applied its slot (InboundCall::awaits_apply). A
@@ -70,7 +72,7 @@ class Calls {
   };
 
   /// Records a request that the replica will answer, and returns its token.
-  replica::Token Begin(const InboundCall& call, RequestKind kind);
+  replica::Token TrackRequest(const InboundCall& call, RequestKind kind);
   void BeginGet(InboundCall& call);
   /// Sends the held answers of the slots up to `applied`, and those whose deadline has passed.
   void ReleaseHeld(Slot applied, Micros now);
@@ -81,14 +83,14 @@ class Calls {
   replica::Replica* replica_;
   Hooks hooks_;
   replica::Token next_token_;
-  std::unordered_map<replica::Token, OpenRequest> open_;
-  std::vector<InboundCall> paused_;       // Waiting for the end of a half-applied block.
-  std::multimap<Slot, HeldAnswer> held_;  // Bounded by the ports' limits on open calls.
+  std::unordered_map<replica::Token, OpenRequest> open_requests_;
+  std::vector<InboundCall> paused_reads_;         // Waiting for the end of a half-applied block.
+  std::multimap<Slot, HeldAnswer> held_answers_;  // Bounded by the ports' limits on open calls.
   RangeReplies replies_{env_};
-  IndexKeeper index_{env_, &replies_};
+  IndexManager index_{env_, &replies_};
   Reads reads_{env_, &replies_, &index_};
   Watches watches_{env_, &replies_, &index_};
-  SmallShare ahead_;
+  DutyCycleLimiter background_limiter_;
 };
 
 }  // namespace cairn::engine

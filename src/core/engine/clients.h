@@ -1,6 +1,6 @@
 #pragma once
 // The engine's interface to its clients: inbound calls, and the methods that answer or defer them.
-// A node implements it with sockets (node/door/door.h), and the simulator in memory.
+// A node implements it with sockets (node/ports/client_port.h), and the simulator in memory.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,12 +20,13 @@ struct CollectedChanges;
 
 /// Identifies where a reply goes. Only the implementation of Clients interprets the fields.
 struct ReturnAddress {
-  std::size_t port = 0;  ///< The index of the port at which the call arrived (node/door/doors.h).
+  std::size_t port =
+      0;  ///< The index of the port at which the call arrived (node/ports/client_ports.h).
   std::uint64_t connection = 0;
   std::uint64_t call_id = 0;
-  bool delimited = false;   ///< The client's socket needs an empty frame before the reply.
-  std::size_t bytes = 0;    ///< Size of the call, as counted for its connection.
-  std::size_t awaited = 0;  ///< Size that is reserved for the reply.
+  bool delimited = false;          ///< The client's socket needs an empty frame before the reply.
+  std::size_t call_bytes = 0;      ///< Size of the call, as counted for its connection.
+  std::size_t reserved_bytes = 0;  ///< Size that is reserved for the reply.
   /// The operation as the client sent it, if a failed condition means that an append was denied.
   std::optional<Op> unconditional_op = {};
   bool is_traced = false;  ///< The trace has recorded the call and expects its reply.

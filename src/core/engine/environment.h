@@ -22,7 +22,7 @@ class Clock {
   /// Returns the monotonic time.
   [[nodiscard]] virtual Micros Now() = 0;
   /// Returns a function that becomes true after about this much CPU time.
-  [[nodiscard]] virtual TimeIsUp Limit(Micros time) = 0;
+  [[nodiscard]] virtual TimeIsUp StartTimeLimit(Micros time) = 0;
 };
 
 class Storage {
@@ -31,7 +31,7 @@ class Storage {
 
   /// Reads a decided block at or above the base.
   [[nodiscard]] virtual Result<BlockPtr> ReadBlock(Slot slot) = 0;
-  /// Reads a byte range of an encoded block, as kv::History::ReadBytes specifies.
+  /// Reads a byte range of an encoded block, as kv::History::ReadPartial specifies.
   virtual std::size_t ReadBlockBytes(Slot slot, std::size_t offset, std::span<char> bytes) = 0;
   /// Returns the checkpoint that replaces the pruned blocks. It is stable during Calls::EndTurn.
   [[nodiscard]] virtual const kv::Base& Base() = 0;
@@ -45,7 +45,7 @@ class Storage {
   [[nodiscard]] virtual Result<kv::Table*> OpenIndex() = 0;
   /// Closes the table and sets it aside, so that the next OpenIndex returns an empty table.
   virtual Status DiscardIndex() = 0;
-  virtual void DeferIndexMerges(bool defers) = 0;
+  virtual void DeferIndexCompactions(bool defer) = 0;
   /// Both free disk space in the background, while IsIndexBusy. DeleteIndex closes the table.
   virtual void ShrinkIndex() = 0;
   virtual void DeleteIndex() = 0;
@@ -54,12 +54,12 @@ class Storage {
 
 /// Nodes use the defaults. The simulator uses small sizes, so that a few keys exceed them.
 struct Sizes {
-  kv::PartLimits part = {};
+  kv::PartLimits part_limits = {};
   std::size_t undo_bytes = std::size_t{32} << 20;
   /// With ten million keys, a Bloom filter of 4 MiB still avoids four of five index lookups.
   std::size_t filter_bits = std::size_t{1} << 25;
-  std::size_t swept_rows = kv::kSweptRows;
-  Revision lag = 128;  ///< Watches further behind than this share their reads.
+  std::size_t sweep_rows_per_step = kv::kSweepRowsPerStep;
+  Revision watch_lag_threshold = 128;  ///< Watches further behind than this share their reads.
 };
 
 /// The engine's dependencies. None is owned; they and this struct must outlive the engine.

@@ -11,11 +11,11 @@
 namespace cairn::engine {
 namespace {
 
-constexpr Micros kLongestStay = kSecond / 4;
+constexpr Micros kSharedScanTimeout = kSecond / 4;
 /// While all collected changes take this much memory, watches read alone.
 constexpr std::size_t kMaxCollectedBytes = std::size_t{32} << 20;
 /// A step that has copied this much leaves the remaining watches to a later step.
-constexpr std::size_t kMaxBytesOfAStep = std::size_t{2} << 20;
+constexpr std::size_t kMaxCopiedBytesPerStep = std::size_t{2} << 20;
 
 /// A union of ranges, which must be added in the order of their first keys. Holds views of keys.
 class RangeUnion {
@@ -34,7 +34,7 @@ class RangeUnion {
     return after != ranges_.begin() && (after[-1].second.empty() || key < after[-1].second);
   }
   /// Requires: a range was added.
-  [[nodiscard]] Range Hull() const { return {ranges_.front().first, ranges_.back().second}; }
+  [[nodiscard]] Range Bounds() const { return {ranges_.front().first, ranges_.back().second}; }
 
  private:
   std::vector<Range> ranges_;
@@ -54,7 +54,7 @@ class SharedChanges {
     const auto key_at = [this](std::size_t i) { return KeyAt(i); };
     std::vector<std::size_t> found;
     for (auto i = std::ranges::lower_bound(by_key_, range.from, {}, key_at);
-         i != by_key_.end() && kv::IsIn(range, KeyAt(*i)); ++i) {
+         i != by_key_.end() && kv::IsInRange(range, KeyAt(*i)); ++i) {
       if (part_.entries[*i].revision > to->revision) {
         found.push_back(*i);
       }
@@ -76,7 +76,7 @@ class SharedChanges {
     }
     to->slot = part_.slot;
     to->revision = part_.revision;
-    to->place = part_.place;
+    to->change_offset = part_.change_offset;
     return bytes;
   }
 
@@ -89,7 +89,7 @@ class SharedChanges {
 
 /// Ends the part at the last whole revision within the limits. Ending inside a revision would
 /// signal that the revision is too large for one reply, although it may be outside the range.
-void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
+void TruncateChanges(const kv::PartLimits& limits, api::RangePart* part) {
   std::vector<api::Entry>& entries = part->entries;
   std::size_t fitting = 0;
   for (std::size_t bytes = 0; fitting < std::min(entries.size(), limits.entries); ++fitting) {
@@ -104,7 +104,7 @@ void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
   if (fitting < entries.size()) {
     part->revision = entries[fitting].revision - 1;
   }
-  part->place = 0;
+  part->change_offset = 0;
   entries.erase(std::ranges::upper_bound(entries, part->revision, {}, &api::Entry::revision),
                 entries.end());
   part->previous.resize(std::min(part->previous.size(), entries.size()));
@@ -113,21 +113,22 @@ void CutChanges(const kv::PartLimits& limits, api::RangePart* part) {
 
 }  // namespace
 
-bool LaggingWatches::Take(InboundCall& call) {
+bool LaggingWatches::TryAdd(InboundCall& call) {
   const api::RangeCall& range = RangeOf(call);
-  const Revision present = env_->machine->revision();
-  if (call.collected != nullptr || present - std::min(present, range.revision) <= env_->sizes.lag ||
+  const Revision current = env_->machine->revision();
+  if (call.collected != nullptr ||
+      current - std::min(current, range.revision) <= env_->sizes.watch_lag_threshold ||
       *collected_bytes_ >= kMaxCollectedBytes || !replies_->CanWait(call) ||
       !kv::CheckReadable(*env_->machine, env_->storage->Base(), range).ok()) {
     return false;
   }
   if (replies_->BeginWait(call)) {
-    const Position start(range.revision, range.place);
+    const Position start(range.revision, range.change_offset);
     call.collected = std::make_shared<CollectedChanges>(collected_bytes_);
-    std::tie(call.collected->part.revision, call.collected->part.place) = start;
+    std::tie(call.collected->part.revision, call.collected->part.change_offset) = start;
     std::string from = range.from;
     watches_.emplace(std::move(from),
-                     Lagging{std::move(call), start, env_->clock->Now() + kLongestStay});
+                     LaggingWatch{std::move(call), start, env_->clock->Now() + kSharedScanTimeout});
   }
   return true;
 }
@@ -141,17 +142,17 @@ std::optional<api::RangePart> LaggingWatches::TakeReply(InboundCall& call) const
     return std::nullopt;
   }
   api::RangePart& part = collected->part;
-  CutChanges(replies_->LimitsFor(call), &part);
+  TruncateChanges(replies_->LimitsFor(call), &part);
   part.compacted = std::max(env_->machine->compacted(), env_->storage->Base().revision);
   return part.revision > range.revision ? std::optional(std::move(part)) : std::nullopt;
 }
 
-void LaggingWatches::Work(Micros now, const TimeIsUp& time_is_up) {
+void LaggingWatches::CatchUp(Micros now, const TimeIsUp& time_is_up) {
   for (bool more = HasWork(); more; more = HasWork() && !time_is_up()) {
     Step(time_is_up);
     const bool is_full = *collected_bytes_ >= kMaxCollectedBytes;
     for (auto next = watches_.begin(); next != watches_.end();) {
-      if (is_full || next->second.leaves_at <= now) {
+      if (is_full || next->second.deadline <= now) {
         replies_->EndWait(std::move(next->second.call));
         next = watches_.erase(next);
       } else {
@@ -161,47 +162,48 @@ void LaggingWatches::Work(Micros now, const TimeIsUp& time_is_up) {
   }
 }
 
-LaggingWatches::Lagging& LaggingWatches::FirstOfNextStep() {
+LaggingWatches::LaggingWatch& LaggingWatches::PickNextWatch() {
   serves_rearmost_ = !serves_rearmost_;
   const auto order = [this](const auto& watch) {
-    return std::pair(!serves_rearmost_ && watch.second.position <= round_, watch.second.position);
+    return std::pair(!serves_rearmost_ && watch.second.position <= round_robin_position_,
+                     watch.second.position);
   };
   return std::ranges::min_element(watches_, {}, order)->second;
 }
 
 void LaggingWatches::Step(const TimeIsUp& time_is_up) {
-  Lagging& first = FirstOfNextStep();
+  LaggingWatch& first = PickNextWatch();
   const Position start = first.position;
   api::RangeCall shared{.view = api::View::kChanges,
                         .revision = start.first,
-                        .place = start.second,
-                        .goes_on = true,
+                        .change_offset = start.second,
+                        .is_continuation = true,
                         .with_previous = RangeOf(first.call).with_previous};
   // Entries carry no offset, so a watch can join only at the start of the step or of a revision.
-  const auto may_join = [&](Lagging& watch) {
+  const auto may_join = [&](LaggingWatch& watch) {
     return RangeOf(watch.call).with_previous == shared.with_previous &&
            (watch.position == start || (watch.position > start && watch.position.second == 0));
   };
-  RangeUnion wanted;
+  RangeUnion watched;
   for (auto& [from, watch] : watches_) {
     if (may_join(watch)) {
-      wanted.Add(from, RangeOf(watch.call).to);
+      watched.Add(from, RangeOf(watch.call).to);
     }
   }
-  std::tie(shared.from, shared.to) = wanted.Hull();  // Long deletes of other keys are not read.
+  std::tie(shared.from, shared.to) = watched.Bounds();  // Long deletes of other keys are not read.
   Result<api::RangePart> read =
       index_->Read(shared, replies_->LimitsFor(first.call), time_is_up,
-                   [&wanted](std::string_view key) { return wanted.Contains(key); });
-  const Position end = read.ok() ? Position(read->revision, read->place) : start;
-  round_ = serves_rearmost_ ? round_ : end;
+                   [&watched](std::string_view key) { return watched.Contains(key); });
+  const Position end = read.ok() ? Position(read->revision, read->change_offset) : start;
+  round_robin_position_ = serves_rearmost_ ? round_robin_position_ : end;
   if (end <= start) {
-    first.leaves_at = 0;
+    first.deadline = 0;
     return;
   }
   const SharedChanges changes(std::move(read).value());
-  const std::size_t enough = *collected_bytes_ + kMaxBytesOfAStep;
+  const std::size_t byte_limit = *collected_bytes_ + kMaxCopiedBytesPerStep;
   for (auto& [from, watch] : watches_) {
-    if (!may_join(watch) || watch.position >= end || *collected_bytes_ >= enough) {
+    if (!may_join(watch) || watch.position >= end || *collected_bytes_ >= byte_limit) {
       continue;
     }
     CollectedChanges& collected = *watch.call.collected;
@@ -211,7 +213,7 @@ void LaggingWatches::Step(const TimeIsUp& time_is_up) {
     watch.position = end;
     if (end.first >= env_->machine->revision() ||
         (bytes > 0 && collected.bytes >= replies_->LimitsFor(watch.call).bytes)) {
-      watch.leaves_at = 0;
+      watch.deadline = 0;
     }
   }
 }

@@ -8,7 +8,7 @@ namespace cairn::engine {
 
 kv::PartLimits RangeReplies::LimitsFor(const InboundCall& call) const {
   const auto& range = std::get<api::RangeCall>(call.body);
-  kv::PartLimits limits = env_->sizes.part;
+  kv::PartLimits limits = env_->sizes.part_limits;
   // Each part waits for a turn of the loop, so small parts fall behind busy writers.
   if (call.takes_large_parts && (range.counts_rest || range.with_previous)) {
     limits.bytes = kLargePartBytes;
@@ -18,10 +18,10 @@ kv::PartLimits RangeReplies::LimitsFor(const InboundCall& call) const {
 }
 
 std::size_t RangeReplies::Send(const InboundCall& call, api::RangePart part) {
-  std::size_t bytes = kSmallReply;
+  std::size_t bytes = kSmallReplyBytes;
   for (const auto* entries : {&part.entries, &part.previous}) {
     for (const api::Entry& entry : *entries) {
-      bytes += kSmallReply + entry.key.size() + entry.value.size();
+      bytes += kSmallReplyBytes + entry.key.size() + entry.value.size();
     }
   }
   env_->clients->ReplyWithRange(call.address, std::move(part));
@@ -29,16 +29,16 @@ std::size_t RangeReplies::Send(const InboundCall& call, api::RangePart part) {
 }
 
 std::size_t RangeReplies::Refuse(const InboundCall& call, const Status& error) {
-  api::Answer answer = api::AnswerOf(error);
+  api::Answer answer = api::AnswerFromStatus(error);
   if (error.code() == Code::kCompacted) {
-    answer.revision = kv::FirstReadable(*env_->machine, env_->storage->Base(),
-                                        std::get<api::RangeCall>(call.body));
+    answer.revision = kv::FirstReadableRevision(*env_->machine, env_->storage->Base(),
+                                                std::get<api::RangeCall>(call.body));
   } else if ((error.code() == Code::kIntegrity || error.code() == Code::kOther) &&
              env_->machine->incarnations().size() > 1) {
     answer.code = Code::kUnavailable;  // Another node may be able to read what this disk can't.
   }
   env_->clients->Reply(call.address, std::move(answer));
-  return kSmallReply;
+  return kSmallReplyBytes;
 }
 
 bool RangeReplies::BeginWait(const InboundCall& call) {
@@ -47,7 +47,7 @@ bool RangeReplies::BeginWait(const InboundCall& call) {
                                      "one, or again in a moment"));
     return false;
   }
-  waiting_.Take(call.caller.get());
+  waiting_.Acquire(call.caller.get());
   return true;
 }
 

@@ -7,7 +7,7 @@
 namespace cairn::engine {
 
 /// The size of a reply without entries, and of an entry without its key and value, rounded up.
-inline constexpr std::size_t kSmallReply = 256;
+inline constexpr std::size_t kSmallReplyBytes = 256;
 
 /// Requires, like all functions in this file, that the body of the call is an api::RangeCall.
 [[nodiscard]] inline api::RangeCall& RangeOf(InboundCall& call) {

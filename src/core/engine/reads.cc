@@ -18,9 +18,9 @@ constexpr Micros kProofRetryTime = 5 * kSecond;
 constexpr Micros kProofPartTime = 60 * kSecond;
 constexpr std::size_t kMaxDeclined = 64;
 
-bool IsOneKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
+bool IsSingleKey(const api::RangeCall& range) { return range.to == api::KeyAfter(range.from); }
 
-bool IsPage(const api::RangeCall& range) { return range.goes_on || range.counts_rest; }
+bool IsPage(const api::RangeCall& range) { return range.is_continuation || range.counts_rest; }
 
 /// The first subrange that the caller's prefixes allow it to read. Only the range of a lease may
 /// reach beyond those prefixes.
@@ -29,50 +29,54 @@ class VisibleRange {
   /// Requires: the call is a RangeCall, and outlives this object.
   explicit VisibleRange(const InboundCall& call);
 
-  [[nodiscard]] const api::RangeCall& range() const { return piece_ ? *piece_ : whole_; }
+  [[nodiscard]] const api::RangeCall& range() const { return subrange_ ? *subrange_ : full_range_; }
   /// If the part ends this subrange, makes it point to the next subrange.
-  [[nodiscard]] api::RangePart Continued(api::RangePart part) const;
+  [[nodiscard]] api::RangePart WithContinuation(api::RangePart part) const;
 
  private:
-  const api::RangeCall& whole_;
-  std::optional<api::RangeCall> piece_;
-  std::string rest_;  // The start of the next subrange, or empty if there is none.
+  const api::RangeCall& full_range_;
+  std::optional<api::RangeCall> subrange_;
+  std::string next_start_;  // The start of the next subrange, or empty if there is none.
 };
 
-VisibleRange::VisibleRange(const InboundCall& call) : whole_(std::get<api::RangeCall>(call.body)) {
-  if (whole_.lease == 0 || call.caller == nullptr || whole_.view > api::View::kAt ||
-      api::Covers(*call.caller, whole_.from, whole_.to)) {
+VisibleRange::VisibleRange(const InboundCall& call)
+    : full_range_(std::get<api::RangeCall>(call.body)) {
+  if (full_range_.lease == 0 || call.caller == nullptr || full_range_.view > api::View::kAt ||
+      api::MayRead(*call.caller, full_range_.from, full_range_.to)) {
     return;
   }
-  piece_ = whole_;
-  piece_->from = piece_->to = "-";  // An empty range, unless a prefix overlaps the full range.
-  std::string from = whole_.from;
+  subrange_ = full_range_;
+  subrange_->from = subrange_->to =
+      "-";  // An empty range, unless a prefix overlaps the full range.
+  std::string from = full_range_.from;
   bool found = false;
   for (const std::string& prefix : call.caller->ReadablePrefixes()) {
     std::string begin = std::max(from, prefix);
-    if (!begin.starts_with(prefix) || (!whole_.to.empty() && begin >= whole_.to)) {
+    if (!begin.starts_with(prefix) || (!full_range_.to.empty() && begin >= full_range_.to)) {
       continue;
     }
     if (found) {
-      rest_ = std::move(begin);
-      piece_->goes_on = whole_.goes_on || whole_.view == api::View::kPresent;
+      next_start_ = std::move(begin);
+      subrange_->is_continuation =
+          full_range_.is_continuation || full_range_.view == api::View::kPresent;
       return;
     }
     found = true;
     from = api::EndOfPrefix(prefix);
-    const bool is_last = from.empty() || (!whole_.to.empty() && whole_.to <= from);
-    piece_->from = std::move(begin);
-    piece_->to = is_last ? whole_.to : from;
+    const bool is_last = from.empty() || (!full_range_.to.empty() && full_range_.to <= from);
+    subrange_->from = std::move(begin);
+    subrange_->to = is_last ? full_range_.to : from;
     if (is_last) {
       return;
     }
   }
 }
 
-api::RangePart VisibleRange::Continued(api::RangePart part) const {
-  const std::uint64_t admitted = whole_.count_only ? part.count : part.entries.size();
-  if (part.next.empty() && (whole_.limit == 0 || admitted < whole_.limit || whole_.counts_rest)) {
-    part.next = rest_;
+api::RangePart VisibleRange::WithContinuation(api::RangePart part) const {
+  const std::uint64_t matched = full_range_.count_only ? part.count : part.entries.size();
+  if (part.next.empty() &&
+      (full_range_.limit == 0 || matched < full_range_.limit || full_range_.counts_rest)) {
+    part.next = next_start_;
   }
   return part;
 }
@@ -81,12 +85,12 @@ api::RangePart VisibleRange::Continued(api::RangePart part) const {
 
 std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
   if (const std::optional<Slot> slot = std::exchange(call.read_point, std::nullopt)) {
-    waiting_.push_back({std::move(call), *slot, env_->clock->Now() + kReadPointTimeout});
-    return kSmallReply;
+    waiting_reads_.push_back({std::move(call), *slot, env_->clock->Now() + kReadPointTimeout});
+    return kSmallReplyBytes;
   }
   if (api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
-    new_[call.author()].push_back(std::move(call));
-    return kSmallReply;
+    new_reads_[call.author()].push_back(std::move(call));
+    return kSmallReplyBytes;
   }
   if (!RangeOf(call).transaction.empty()) {
     return ServeTransaction(call, leader);
@@ -100,28 +104,29 @@ std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_
   // Only the index has the times and authors of replaced values. A list that did not begin in this
   // node's index can continue without them.
   const bool needs_index =
-      call.needs_authors && (!range.goes_on || index_->HasReached(range.revision));
+      call.needs_authors && (!range.is_continuation || index_->HasReached(range.revision));
   const kv::PartLimits limits = replies_->LimitsFor(call);
-  const auto read = [&](const api::RangeCall& some) -> Result<api::RangePart> {
-    auto part = needs_index ? ReadPresentOrSnapshot(some, limits) : ReadRecent(some, limits);
+  const auto read = [&](const api::RangeCall& subrange) -> Result<api::RangePart> {
+    auto part =
+        needs_index ? ReadPresentOrSnapshot(subrange, limits) : ReadRecent(subrange, limits);
     if (part) {
       return *std::move(part);
     }
-    return ReadIndex(some, time_is_up);
+    return ReadIndex(subrange, time_is_up);
   };
   Result<api::RangePart> part =
       range.keys.empty() ? read(range) : kv::ReadKeys(range, limits, read, time_is_up);
-  return part.ok() ? replies_->Send(call, visible.Continued(std::move(part).value()))
+  return part.ok() ? replies_->Send(call, visible.WithContinuation(std::move(part).value()))
                    : index_->WaitOrRefuse(call, part.status());
 }
 
 std::size_t Reads::ServeTransaction(InboundCall& call, NodeId leader) {
-  bool is_cut = false;
-  api::Answer answer = kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_cut);
+  bool is_truncated = false;
+  api::Answer answer = kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_truncated);
   answer.leader = leader;
   env_->clients->Reply(call.address, std::move(answer));
-  if (RangeOf(call).goes_on && is_cut) {
-    PinPresent(/*is_spare=*/true);  // The caller reads the missing entries from this state.
+  if (RangeOf(call).is_continuation && is_truncated) {
+    PinPresent(/*is_evictable=*/true);  // The caller reads the missing entries from this state.
   }
   return kMaxTxnResultBytes;
 }
@@ -151,25 +156,28 @@ bool Reads::IsReadablePast(const api::RangeCall& range) const {
 
 api::RangePart Reads::ReadPresent(const api::RangeCall& range, const kv::PartLimits& limits) {
   const kv::StateMachine& machine = *env_->machine;
-  const auto read = [&](const api::RangeCall& one) { return kv::ReadRange(machine, one, limits); };
+  const auto read = [&](const api::RangeCall& subrange) {
+    return kv::ReadRange(machine, subrange, limits);
+  };
   api::RangePart part = counts_.Read(range, machine.revision(), read).value();
-  if (!part.next.empty() || range.goes_on || snapshots_.Find(machine.revision()) != nullptr) {
-    PinPresent(/*is_spare=*/part.next.empty());
+  if (!part.next.empty() || range.is_continuation ||
+      snapshots_.Find(machine.revision()) != nullptr) {
+    PinPresent(/*is_evictable=*/part.next.empty());
   }
   return part;
 }
 
-void Reads::PinPresent(bool is_spare) {
+void Reads::PinPresent(bool is_evictable) {
   const Revision revision = env_->machine->revision();
-  Snapshots::Snapshot* snapshot = snapshots_.Find(revision);
-  snapshot = snapshot != nullptr ? snapshot : snapshots_.Keep(revision);
+  SnapshotCache::Snapshot* snapshot = snapshots_.Find(revision);
+  snapshot = snapshot != nullptr ? snapshot : snapshots_.Create(revision);
   if (snapshot != nullptr) {
     snapshot->last_read = env_->clock->Now();
-    snapshot->is_spare = is_spare;
+    snapshot->is_evictable = is_evictable;
   }
 }
 
-std::optional<api::RangePart> Reads::ReadSnapshot(Snapshots::Snapshot* snapshot,
+std::optional<api::RangePart> Reads::ReadSnapshot(SnapshotCache::Snapshot* snapshot,
                                                   const api::RangeCall& range,
                                                   const kv::PartLimits& limits) {
   if (snapshot == nullptr || (snapshot->rewound != nullptr && range.lease != 0)) {
@@ -178,7 +186,7 @@ std::optional<api::RangePart> Reads::ReadSnapshot(Snapshots::Snapshot* snapshot,
   api::RangePart part = ReadTable(
       snapshot->rewound != nullptr ? *snapshot->rewound : *snapshot->state, range, limits);
   snapshot->last_read = env_->clock->Now();
-  snapshot->is_spare = part.next.empty();
+  snapshot->is_evictable = part.next.empty();
   return part;
 }
 
@@ -187,24 +195,25 @@ std::optional<api::RangePart> Reads::ReadUndoLog(const api::RangeCall& range,
   if (range.lease != 0 || !IsReadablePast(range)) {
     return std::nullopt;
   }
-  if (IsOneKey(range)) {
+  if (IsSingleKey(range)) {
     return RewindKey(range, limits);
   }
-  return IsPage(range) ? ReadSnapshot(snapshots_.Keep(range.revision), range, limits)
+  return IsPage(range) ? ReadSnapshot(snapshots_.Create(range.revision), range, limits)
                        : std::nullopt;
 }
 
 Result<api::RangePart> Reads::ReadIndex(const api::RangeCall& range, const TimeIsUp& time_is_up) {
-  return counts_.Read(range, range.revision, [&](const api::RangeCall& one) {
-    return index_->Read(one, env_->sizes.part, time_is_up);
+  return counts_.Read(range, range.revision, [&](const api::RangeCall& subrange) {
+    return index_->Read(subrange, env_->sizes.part_limits, time_is_up);
   });
 }
 
 api::RangePart Reads::ReadTable(const kv::TableView& table, const api::RangeCall& range,
                                 const kv::PartLimits& limits) {
-  const kv::ReadPoint at{env_->machine->applied(), range.revision, env_->machine->compacted()};
-  const auto read = [&](const api::RangeCall& one) {
-    return kv::ReadRange(table, at, one, limits);
+  const kv::ViewPosition position{env_->machine->applied(), range.revision,
+                                  env_->machine->compacted()};
+  const auto read = [&](const api::RangeCall& subrange) {
+    return kv::ReadRange(table, position, subrange, limits);
   };
   return counts_.Read(range, range.revision, read).value();
 }
@@ -215,7 +224,7 @@ std::optional<api::RangePart> Reads::RewindKey(const api::RangeCall& range,
   // A key that has not been written since the revision needs no undo log.
   const std::optional<kv::RecordHead> head = store.GetHead(range.from);
   auto changed = head && head->revision <= range.revision
-                     ? kv::UndoLog::Changed()
+                     ? kv::UndoLog::UndoMap()
                      : store.undo_log().ChangedSince(range.revision, kv::kEntryPrefix + range.from);
   if (!changed) {
     return std::nullopt;
@@ -223,34 +232,36 @@ std::optional<api::RangePart> Reads::RewindKey(const api::RangeCall& range,
   return ReadTable(kv::RewoundTable(&store.table(), *std::move(changed)), range, limits);
 }
 
-replica::StatementSources Reads::ForStatements(const TimeIsUp& time_is_up) {
+replica::StatementSources Reads::MakeStatementSources(const TimeIsUp& time_is_up) {
   replica::StatementSources sources;
   sources.base = env_->storage->Base();
-  sources.block = std::bind_front(&Storage::ReadBlock, env_->storage);
-  sources.recent = [this](api::RangeCall range) {
+  sources.read_block = std::bind_front(&Storage::ReadBlock, env_->storage);
+  sources.read_recent = [this](api::RangeCall range) {
     // The next statement may continue a range. The caller has checked for compactions.
-    range.goes_on = !IsOneKey(range) || range.revision < env_->machine->revision();
-    auto part = ReadRecent(range, env_->sizes.part);
-    if (auto* const kept = snapshots_.Find(range.revision); kept != nullptr && !kept->is_spare) {
-      kept->timeout = kProofPartTime;
+    range.is_continuation = !IsSingleKey(range) || range.revision < env_->machine->revision();
+    auto part = ReadRecent(range, env_->sizes.part_limits);
+    if (auto* const snapshot = snapshots_.Find(range.revision);
+        snapshot != nullptr && !snapshot->is_evictable) {
+      snapshot->timeout = kProofPartTime;
     }
     return part;
   };
   sources.prefers_newer_head = std::bind_front(&Reads::PrefersNewerHead, this);
-  sources.past = [this, &time_is_up](const api::RangeCall& range) {
+  sources.read_past = [this, &time_is_up](const api::RangeCall& range) {
     index_->KeepCurrent();
-    return index_->Read(range, env_->sizes.part, time_is_up);
+    return index_->Read(range, env_->sizes.part_limits, time_is_up);
   };
   return sources;
 }
 
-bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head) {
+bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_at_head) {
   const Micros now = env_->clock->Now();
-  std::erase_if(declined_, [now](const Declined& declined) { return now >= declined.until; });
-  if (!is_of_the_head) {
+  std::erase_if(declined_,
+                [now](const DeclinedStatement& declined) { return now >= declined.expires_at; });
+  if (!is_at_head) {
     // The other nodes have signed the first part of this range, so they also sign its later parts.
     return !index_->HasReached(range.revision) &&
-           std::ranges::any_of(declined_, [&](const Declined& first) {
+           std::ranges::any_of(declined_, [&](const DeclinedStatement& first) {
              return first.range.revision == range.revision && first.range.to == range.to &&
                     first.range.from < range.from;
            });
@@ -262,29 +273,29 @@ bool Reads::PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head) {
   return range.revision < undo_since_;
 }
 
-void Reads::ExpectRecentReads(Micros time) {
-  if (std::exchange(undo_until_, std::max(undo_until_, env_->clock->Now() + time)) == 0) {
+void Reads::ExpectRecentReads(Micros duration) {
+  if (std::exchange(undo_until_, std::max(undo_until_, env_->clock->Now() + duration)) == 0) {
     undo_since_ = env_->machine->revision();
     env_->machine->SetUndoLimit(env_->sizes.undo_bytes);
   }
 }
 
 void Reads::RequestReadPoints(const std::function<replica::Token(const Author&)>& request) {
-  for (auto& [author, calls] : new_) {
-    requested_.emplace(request(author), std::move(calls));
+  for (auto& [author, calls] : new_reads_) {
+    requested_reads_.emplace(request(author), std::move(calls));
   }
-  new_.clear();
+  new_reads_.clear();
 }
 
-bool Reads::TakeReadPoint(const replica::LocalAnswer& answer) {
-  auto requested = requested_.extract(answer.token);
+bool Reads::OnReadPoint(const replica::LocalAnswer& answer) {
+  auto requested = requested_reads_.extract(answer.token);
   if (requested.empty()) {
     return false;
   }
   const Micros deadline = env_->clock->Now() + kReadPointTimeout;
   for (InboundCall& call : requested.mapped()) {
     if (answer.answer.code == Code::kOk) {
-      waiting_.push_back({std::move(call), answer.answer.slot, deadline});
+      waiting_reads_.push_back({std::move(call), answer.answer.slot, deadline});
     } else {
       env_->clients->Reply(call.address, answer.answer);
     }
@@ -292,14 +303,14 @@ bool Reads::TakeReadPoint(const replica::LocalAnswer& answer) {
   return true;
 }
 
-void Reads::Work(Micros now) {
+void Reads::Poll(Micros now) {
   snapshots_.Expire(now);
   if (now >= undo_until_) {
     undo_until_ = 0;
     env_->machine->SetUndoLimit(0);
   }
   const Slot applied = env_->machine->applied();
-  std::erase_if(waiting_, [&](Waiting& waiting) {
+  std::erase_if(waiting_reads_, [&](WaitingRead& waiting) {
     if (applied >= waiting.read_point) {
       RangeOf(waiting.call).stale = true;  // The local state is new enough.
       env_->clients->Defer(std::move(waiting.call));

@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/engine/index_keeper.h"
-#include "core/engine/range_counts.h"
-#include "core/engine/snapshots.h"
+#include "core/engine/index_manager.h"
+#include "core/engine/range_count_cache.h"
+#include "core/engine/snapshot_cache.h"
 #include "core/replica/effects.h"
 #include "core/replica/proofs/statement_maker.h"
 
@@ -20,33 +20,33 @@ namespace cairn::engine {
 class Reads {
  public:
   /// The pointers are not owned.
-  Reads(const Environment* env, RangeReplies* replies, IndexKeeper* index)
+  Reads(const Environment* env, RangeReplies* replies, IndexManager* index)
       : env_(env), replies_(replies), index_(index), snapshots_(env) {}
 
   /// Answers the range call or lets it wait. Returns the approximate size of the reply.
   std::size_t Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up);
   /// Returns the sources of blocks and entries for statements. `time_is_up` must outlive them.
-  [[nodiscard]] replica::StatementSources ForStatements(const TimeIsUp& time_is_up);
+  [[nodiscard]] replica::StatementSources MakeStatementSources(const TimeIsUp& time_is_up);
   /// Enables the undo log for at least this long. The log adds one read to each put.
-  void ExpectRecentReads(Micros time = 60 * kSecond);
+  void ExpectRecentReads(Micros duration = 60 * kSecond);
 
   /// Calls `request` once per author of new linearizable reads. It must return its request's token.
   void RequestReadPoints(const std::function<replica::Token(const Author&)>& request);
   /// Handles the answer to such a request. Returns false if the token is unknown.
-  bool TakeReadPoint(const replica::LocalAnswer& answer);
+  bool OnReadPoint(const replica::LocalAnswer& answer);
   /// Defers the reads whose read points are applied. Call in each turn, before any read.
-  void Work(Micros now);
+  void Poll(Micros now);
 
  private:
-  struct Waiting {
+  struct WaitingRead {
     InboundCall call;
     Slot read_point = 0;
     Micros deadline = 0;
   };
   /// A statement that this node has declined in favor of a newer head.
-  struct Declined {
+  struct DeclinedStatement {
     api::RangeCall range;
-    Micros until = 0;
+    Micros expires_at = 0;
   };
 
   std::size_t ServeTransaction(InboundCall& call, NodeId leader);
@@ -58,7 +58,7 @@ class Reads {
                                                       const kv::PartLimits& limits);
   api::RangePart ReadPresent(const api::RangeCall& range, const kv::PartLimits& limits);
   /// `snapshot` may be null.
-  std::optional<api::RangePart> ReadSnapshot(Snapshots::Snapshot* snapshot,
+  std::optional<api::RangePart> ReadSnapshot(SnapshotCache::Snapshot* snapshot,
                                              const api::RangeCall& range,
                                              const kv::PartLimits& limits);
   /// Requires: ReadPresentOrSnapshot has returned nothing.
@@ -67,26 +67,26 @@ class Reads {
   Result<api::RangePart> ReadIndex(const api::RangeCall& range, const TimeIsUp& time_is_up);
   [[nodiscard]] bool IsReadablePast(const api::RangeCall& range) const;
   /// Caches a snapshot of the current state for later pages, if the cache has space.
-  void PinPresent(bool is_spare);
+  void PinPresent(bool is_evictable);
   [[nodiscard]] api::RangePart ReadTable(const kv::TableView& table, const api::RangeCall& range,
                                          const kv::PartLimits& limits);
   [[nodiscard]] std::optional<api::RangePart> RewindKey(const api::RangeCall& range,
                                                         const kv::PartLimits& limits);
   /// Implements replica::StatementSources::prefers_newer_head.
-  bool PrefersNewerHead(const api::RangeCall& range, bool is_of_the_head);
+  bool PrefersNewerHead(const api::RangeCall& range, bool is_at_head);
 
   const Environment* env_;
   RangeReplies* replies_;
-  IndexKeeper* index_;
-  Snapshots snapshots_;
-  RangeCounts counts_;
+  IndexManager* index_;
+  SnapshotCache snapshots_;
+  RangeCountCache counts_;
   // A linearizable read passes through these three queues in order.
-  std::map<Author, std::vector<InboundCall>> new_;
-  std::map<replica::Token, std::vector<InboundCall>> requested_;
-  std::vector<Waiting> waiting_;
+  std::map<Author, std::vector<InboundCall>> new_reads_;
+  std::map<replica::Token, std::vector<InboundCall>> requested_reads_;
+  std::vector<WaitingRead> waiting_reads_;
   Micros undo_until_ = 0;    // 0 while the undo log is disabled.
   Revision undo_since_ = 0;  // The revision at which the undo log was enabled.
-  std::vector<Declined> declined_;
+  std::vector<DeclinedStatement> declined_;
 };
 
 }  // namespace cairn::engine

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/common/check.h"
-#include "core/engine/shares.h"
+#include "core/engine/time_budgets.h"
 
 namespace cairn::engine {
 
@@ -19,7 +19,7 @@ bool Turn::Begin() {
   if (effects_.era) {
     host_->SetEra(*effects_.era);
   }
-  host_->AfterTake(effects_);
+  host_->AfterTakeEffects(effects_);
   host_->Send(effects_.before_sync);
   if (effects_.write.needed) {
     CAIRN_CHECK(!commit_, "only one commit runs at a time");
@@ -70,24 +70,24 @@ void Turn::ApplyAndAnswer() {
   host_->AfterApply(effects_);
   host_->Send(effects_.after_apply);
   if (!effects_.answers.empty()) {
-    host_->Answer(std::exchange(effects_.answers, {}));
+    host_->DeliverAnswers(std::exchange(effects_.answers, {}));
   }
   ServeBlocks();
 }
 
 void Turn::ServeBlocks() {
   for (const replica::ServeBlocks& serve : effects_.serve) {
-    if (serves_.size() < kMostServes) {
-      serves_.push_back(serve);
+    if (block_requests_.size() < kMaxQueuedBlockRequests) {
+      block_requests_.push_back(serve);
     }
   }
-  if (serves_.empty()) {
+  if (block_requests_.empty()) {
     return;
   }
-  if (std::optional<paxos::Blocks> blocks = host_->ReadBlocks(serves_.front())) {
-    host_->Send({{serves_.front().to, *std::move(blocks)}});
+  if (std::optional<paxos::Blocks> blocks = host_->ReadBlocks(block_requests_.front())) {
+    host_->Send({{block_requests_.front().to, *std::move(blocks)}});
   }
-  serves_.pop_front();
+  block_requests_.pop_front();
 }
 
 }  // namespace cairn::engine

@@ -24,7 +24,7 @@ class TurnHost {
 
   virtual void Send(const std::vector<replica::Outbound>& messages) = 0;
   /// Passes the answers to Calls::HandleAnswer, and sends the replies.
-  virtual void Answer(std::vector<replica::LocalAnswer> answers) = 0;
+  virtual void DeliverAnswers(std::vector<replica::LocalAnswer> answers) = 0;
   /// Records the era in the ledger, and includes it in all later messages.
   virtual void SetEra(const Hash& era) = 0;
   /// Starts a commit. Returns true if it runs in the background. `write` is valid until EndCommit.
@@ -36,7 +36,7 @@ class TurnHost {
   virtual std::optional<paxos::Blocks> ReadBlocks(const replica::ServeBlocks& serve) = 0;
 
   // These hooks run between the steps of a turn, for metrics and checks.
-  virtual void AfterTake(const replica::Effects& /*effects*/) {}
+  virtual void AfterTakeEffects(const replica::Effects& /*effects*/) {}
   virtual void BeforeVotes() {}
   virtual void BeforeApply() {}
   virtual void AfterApply(const replica::Effects& /*effects*/) {}
@@ -56,7 +56,7 @@ class Turn {
   /// Returns the last turn's effects. The host carries out those on checkpoints and signed heads.
   [[nodiscard]] replica::Effects& effects() { return effects_; }
   /// Returns whether the next turn has work even without a new event.
-  [[nodiscard]] bool HasWork() const { return replica_->HasWork() || !serves_.empty(); }
+  [[nodiscard]] bool HasWork() const { return replica_->HasWork() || !block_requests_.empty(); }
   [[nodiscard]] bool is_committing() const { return commit_.has_value(); }
 
  private:
@@ -72,7 +72,7 @@ class Turn {
   // The write in flight and the votes waiting for it.
   std::optional<replica::Effects> commit_;
   bool is_in_background_ = false;
-  std::deque<replica::ServeBlocks> serves_;
+  std::deque<replica::ServeBlocks> block_requests_;
 };
 
 }  // namespace cairn::engine

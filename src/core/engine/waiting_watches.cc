@@ -9,7 +9,7 @@
 namespace cairn::engine {
 namespace {
 
-auto CallIdOfWatch(const ReturnAddress& address) {
+auto MakeCallId(const ReturnAddress& address) {
   return std::tuple(address.port, address.connection, address.call_id);
 }
 
@@ -81,49 +81,49 @@ void WaitingWatches::Add(InboundCall call, Micros deadline) {
   const Id id(deadline, next_serial_++);
   const InboundCall& stored = by_deadline_.emplace(id, std::move(call)).first->second;
   by_range_->Insert(std::get<api::RangeCall>(stored.body), id);
-  by_call_[CallIdOfWatch(stored.address)] = id;
+  by_call_[MakeCallId(stored.address)] = id;
 }
 
-InboundCall WaitingWatches::Take(Id id) {
+InboundCall WaitingWatches::Extract(Id id) {
   auto entry = by_deadline_.extract(id);
   InboundCall& call = entry.mapped();
   by_range_->Erase(std::get<api::RangeCall>(call.body), id);
-  by_call_.erase(CallIdOfWatch(call.address));
+  by_call_.erase(MakeCallId(call.address));
   return std::move(call);
 }
 
-WaitingWatches::Calls WaitingWatches::TakeOverlapping(std::string_view first,
-                                                      std::string_view last) {
+WaitingWatches::CallList WaitingWatches::TakeOverlapping(std::string_view first,
+                                                         std::string_view last) {
   const std::vector<Id> ids = by_range_->Overlapping(first, last);
-  Calls calls;
+  CallList calls;
   calls.reserve(ids.size());
   for (const Id& id : ids) {
-    calls.push_back(Take(id));
+    calls.push_back(Extract(id));
   }
   return calls;
 }
 
-WaitingWatches::Calls WaitingWatches::TakeDue(Micros now) {
-  Calls calls;
+WaitingWatches::CallList WaitingWatches::TakeDue(Micros now) {
+  CallList calls;
   while (!empty() && by_deadline_.begin()->first.first <= now) {
-    calls.push_back(Take(by_deadline_.begin()->first));
+    calls.push_back(Extract(by_deadline_.begin()->first));
   }
   return calls;
 }
 
-WaitingWatches::Calls WaitingWatches::TakeCall(const ReturnAddress& address) {
-  Calls calls;
-  if (const auto found = by_call_.find(CallIdOfWatch(address)); found != by_call_.end()) {
-    calls.push_back(Take(found->second));
+WaitingWatches::CallList WaitingWatches::TakeCall(const ReturnAddress& address) {
+  CallList calls;
+  if (const auto found = by_call_.find(MakeCallId(address)); found != by_call_.end()) {
+    calls.push_back(Extract(found->second));
   }
   return calls;
 }
 
 bool WaitingWatches::Has(const ReturnAddress& address) const {
-  return by_call_.contains(CallIdOfWatch(address));
+  return by_call_.contains(MakeCallId(address));
 }
 
-WaitingWatches::Calls WaitingWatches::TakeAll() {
+WaitingWatches::CallList WaitingWatches::TakeAll() {
   return TakeDue(std::numeric_limits<Micros>::max());
 }
 

@@ -19,7 +19,7 @@ namespace cairn::engine {
 
 class WaitingWatches {
  public:
-  using Calls = std::vector<InboundCall>;
+  using CallList = std::vector<InboundCall>;
 
   WaitingWatches();
   ~WaitingWatches();
@@ -30,14 +30,14 @@ class WaitingWatches {
   void Add(InboundCall call, Micros deadline);
 
   /// Removes and returns the watches whose ranges overlap [first, last].
-  [[nodiscard]] Calls TakeOverlapping(std::string_view first, std::string_view last);
+  [[nodiscard]] CallList TakeOverlapping(std::string_view first, std::string_view last);
   /// Removes and returns the watches whose deadline is `now` or earlier, the earliest first.
-  [[nodiscard]] Calls TakeDue(Micros now);
+  [[nodiscard]] CallList TakeDue(Micros now);
   /// Removes and returns the watch with this address, if any. If a client uses one call id for
   /// several open watches, this function may miss them; the other functions still find them.
-  [[nodiscard]] Calls TakeCall(const ReturnAddress& address);
+  [[nodiscard]] CallList TakeCall(const ReturnAddress& address);
   /// Removes and returns all watches.
-  [[nodiscard]] Calls TakeAll();
+  [[nodiscard]] CallList TakeAll();
 
   /// Returns whether TakeCall would find a watch.
   [[nodiscard]] bool Has(const ReturnAddress& address) const;
@@ -49,7 +49,7 @@ class WaitingWatches {
   using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // port, connection, call
   class RangeTree;
 
-  InboundCall Take(Id id);
+  InboundCall Extract(Id id);
 
   std::map<Id, InboundCall> by_deadline_;
   std::map<CallId, Id> by_call_;

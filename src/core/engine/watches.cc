@@ -9,24 +9,25 @@ namespace cairn::engine {
 namespace {
 
 /// New blocks are decoded for this long after a watch call, because the client will call again.
-constexpr Micros kFollowFor = 5 * kSecond;
+constexpr Micros kFollowDuration = 5 * kSecond;
 
 }  // namespace
 
-std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp& time_is_up) {
+std::size_t Watches::Serve(InboundCall& call, bool receives_blocks, const TimeIsUp& time_is_up) {
   api::RangeCall& range = RangeOf(call);
-  const Revision seen = call.seen_by_client.value_or(range.revision + (range.place > 0 ? 1 : 0));
+  const Revision seen =
+      call.seen_by_client.value_or(range.revision + (range.change_offset > 0 ? 1 : 0));
   // A waiting watch may have advanced into revisions that a restore has since discarded or made
   // uncertain. It can continue if its client has seen none of them.
-  if (const kv::Skip* const skip = env_->machine->skips().Doubting(range.revision);
-      skip != nullptr && seen <= skip->sure) {
-    range.revision = skip->sure;
+  if (const kv::Skip* const skip = env_->machine->skips().FindDiverging(range.revision);
+      skip != nullptr && seen <= skip->common_until) {
+    range.revision = skip->common_until;
     call.collected = nullptr;
   }
   const Micros now = env_->clock->Now();
-  follows_until_ = now + kFollowFor;
-  if (lagging_.Take(call)) {
-    return kSmallReply;
+  follow_deadline_ = now + kFollowDuration;
+  if (lagging_.TryAdd(call)) {
+    return kSmallReplyBytes;
   }
   if (std::optional<api::RangePart> collected = lagging_.TakeReply(call)) {
     return replies_->Send(call, *std::move(collected));
@@ -39,16 +40,16 @@ std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp&
   if (is_up_to_date && range.wait_ms > 0) {
     call.seen_by_client = seen;
     range.revision = std::max(range.revision, part->revision);
-    range.place = part->place;
-    CAIRN_CHECK(range.revision >= revision_,
+    range.change_offset = part->change_offset;
+    CAIRN_CHECK(range.revision >= followed_revision_,
                 "a watch waits only for blocks that are still to follow");
     const Micros deadline = now + Micros{range.wait_ms} * 1000;
     if (replies_->BeginWait(call)) {
       waiting_.Add(std::move(call), deadline);
     }
-    return kSmallReply;
+    return kSmallReplyBytes;
   }
-  if (is_up_to_date && !range.stale && !gets_changes) {
+  if (is_up_to_date && !range.stale && !receives_blocks) {
     return replies_->Refuse(
         call, Status::Unavailable("this node hears of no leader, or its disk is full, so it may "
                                   "not learn what changes: ask another one"));
@@ -56,19 +57,19 @@ std::size_t Watches::Serve(InboundCall& call, bool gets_changes, const TimeIsUp&
   return replies_->Send(call, std::move(part).value());
 }
 
-void Watches::Work(Micros now, const TimeIsUp& time_is_up) {
+void Watches::Poll(Micros now, const TimeIsUp& time_is_up) {
   const kv::StateMachine& machine = *env_->machine;
-  if (waiting_.empty() && now >= follows_until_) {
-    slot_ = machine.applied();
-    revision_ = machine.revision();
+  if (waiting_.empty() && now >= follow_deadline_) {
+    followed_slot_ = machine.applied();
+    followed_revision_ = machine.revision();
     return;
   }
-  if (const kv::Base& base = env_->storage->Base(); slot_ < base.slot) {
+  if (const kv::Base& base = env_->storage->Base(); followed_slot_ < base.slot) {
     Wake(waiting_.TakeAll());
-    slot_ = base.slot;
-    revision_ = base.revision;
+    followed_slot_ = base.slot;
+    followed_revision_ = base.revision;
   }
-  for (bool more = true; more && slot_ < machine.applied();) {
+  for (bool more = true; more && followed_slot_ < machine.applied();) {
     is_blocked_ = !FollowBlock();
     more = !is_blocked_ && !time_is_up();
   }
@@ -76,49 +77,50 @@ void Watches::Work(Micros now, const TimeIsUp& time_is_up) {
     return;
   }
   ReportProgress(waiting_.TakeDue(now));
-  env_->clients->ReportIdleWatches(revision_, std::bind_front(&WaitingWatches::Has, &waiting_));
-  std::vector<ReturnAddress> hurried;
-  env_->clients->ListInterrupted(&hurried);
-  for (const ReturnAddress& call : hurried) {
+  env_->clients->ReportIdleWatches(followed_revision_,
+                                   std::bind_front(&WaitingWatches::Has, &waiting_));
+  std::vector<ReturnAddress> interrupted;
+  env_->clients->ListInterrupted(&interrupted);
+  for (const ReturnAddress& call : interrupted) {
     ReportProgress(waiting_.TakeCall(call));
   }
 }
 
 bool Watches::FollowBlock() {
-  const Result<const kv::Changes*> read = index_->ChangesIn(slot_ + 1);
+  const Result<const kv::Changes*> read = index_->ChangesIn(followed_slot_ + 1);
   if (!read.ok()) {
     return false;
   }
   const kv::Changes& changes = *read.value();
   // A node that catches up may hold watches at revisions that a restore has skipped.
-  if (changes.before() != revision_) {
+  if (changes.before() != followed_revision_) {
     Wake(waiting_.TakeAll());
   }
-  for (const kv::Change& change : changes.all()) {
+  for (const kv::Change& change : changes.inline_changes()) {
     Wake(waiting_.TakeOverlapping(change.key, change.key));
   }
   // Only the first and last key of each chunk of a long delete are known here. A watch between them
   // is woken, and waits again if none of its keys was deleted.
-  for (const kv::PieceSpan& span : changes.pieces()) {
-    Wake(waiting_.TakeOverlapping(span.first, span.last));
+  for (const kv::ChunkSpan& span : changes.chunks()) {
+    Wake(waiting_.TakeOverlapping(span.first_key, span.last_key));
   }
-  ++slot_;
-  revision_ = changes.revision();
+  ++followed_slot_;
+  followed_revision_ = changes.revision();
   return true;
 }
 
-void Watches::ReportProgress(WaitingWatches::Calls calls) {
+void Watches::ReportProgress(WaitingWatches::CallList calls) {
   for (InboundCall& call : calls) {
     RangeOf(call).wait_ms = 0;
   }
   Wake(std::move(calls));
 }
 
-void Watches::Wake(WaitingWatches::Calls calls) {
+void Watches::Wake(WaitingWatches::CallList calls) {
   for (InboundCall& call : calls) {
-    if (api::RangeCall& range = RangeOf(call); range.revision < revision_) {
-      range.revision = revision_;
-      range.place = 0;
+    if (api::RangeCall& range = RangeOf(call); range.revision < followed_revision_) {
+      range.revision = followed_revision_;
+      range.change_offset = 0;
     }
     replies_->EndWait(std::move(call));
   }

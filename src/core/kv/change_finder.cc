@@ -4,22 +4,23 @@
 
 namespace cairn::kv {
 
-bool IsIn(const api::RangeCall& range, std::string_view key) {
+bool IsInRange(const api::RangeCall& range, std::string_view key) {
   return key >= range.from && (range.to.empty() || key < range.to);
 }
 
-bool ChangeFinder::AddBlock(Slot slot, const Changes& changes, std::size_t most) {
-  most_ = most;
-  const std::vector<Change>& all = changes.all();
-  const std::vector<PieceSpan>& pieces = changes.pieces();
+bool ChangeFinder::AddBlock(Slot slot, const Changes& changes, std::size_t max_changes) {
+  max_changes_ = max_changes;
+  const std::vector<Change>& inline_changes = changes.inline_changes();
+  const std::vector<ChunkSpan>& chunks = changes.chunks();
   std::size_t number = 0;
-  for (std::size_t i = 0; i <= all.size(); ++i) {
-    for (; number < pieces.size() && pieces[number].at == i; ++number) {
-      if (!AddPiece(slot, number, pieces[number])) {
+  for (std::size_t i = 0; i <= inline_changes.size(); ++i) {
+    for (; number < chunks.size() && chunks[number].change_index == i; ++number) {
+      if (!AddChunk(slot, number, chunks[number])) {
         return false;
       }
     }
-    if (i < all.size() && !Add({slot, i, all[i], Pass(all[i].revision, 1)})) {
+    if (i < inline_changes.size() &&
+        !Add({slot, i, inline_changes[i], Advance(inline_changes[i].revision, 1)})) {
       return false;
     }
   }
@@ -27,48 +28,49 @@ bool ChangeFinder::AddBlock(Slot slot, const Changes& changes, std::size_t most)
   return true;
 }
 
-bool ChangeFinder::AddPiece(Slot slot, std::size_t number, const PieceSpan& span) {
-  std::uint32_t place = Pass(span.revision, span.keys);
-  if (IsSent(span.revision, place + span.keys - 1) || !span.Meets(call_->from, call_->to)) {
+bool ChangeFinder::AddChunk(Slot slot, std::size_t number, const ChunkSpan& span) {
+  std::uint32_t index = Advance(span.revision, span.key_count);
+  if (IsSent(span.revision, index + span.key_count - 1) || !span.Overlaps(call_->from, call_->to)) {
     return true;
   }
-  const Piece* const piece = read_(slot, number);
-  if (piece == nullptr) {
-    return EndBefore(span.revision, place);
+  const EffectsChunk* const chunk = read_chunk_(slot, number);
+  if (chunk == nullptr) {
+    return EndBefore(span.revision, index);
   }
-  return std::ranges::all_of(piece->all(), [&](const Piece::Deleted& deleted) {
-    return Add({slot, span.at, span.Of(deleted.key), place++, &deleted});
+  return std::ranges::all_of(chunk->deleted_keys(), [&](const EffectsChunk::DeletedKey& deleted) {
+    return Add({slot, span.change_index, span.MakeDelete(deleted.key), index++, &deleted});
   });
 }
 
-bool ChangeFinder::Add(const FoundChange& one) {
-  const Change& change = one.change;
-  if (IsSent(change.revision, one.of_revision) || !IsIn(*call_, change.key) ||
+bool ChangeFinder::Add(const FoundChange& candidate) {
+  const Change& change = candidate.change;
+  if (IsSent(change.revision, candidate.index_in_revision) || !IsInRange(*call_, change.key) ||
       (*filter_ && !(*filter_)(change.key))) {
     return true;
   }
-  if (found_.size() >= most_ || bytes_ >= most_bytes_) {
-    return EndBefore(change.revision, one.of_revision);
+  if (found_.size() >= max_changes_ || bytes_ >= max_bytes_) {
+    return EndBefore(change.revision, candidate.index_in_revision);
   }
   bytes_ += change.key.size() + change.value.size();
-  found_.push_back(one);
+  found_.push_back(candidate);
   return true;
 }
 
-bool ChangeFinder::EndBefore(Revision revision, std::uint32_t place) {
+bool ChangeFinder::EndBefore(Revision revision, std::uint32_t index) {
   part_->revision = revision - 1;
-  part_->place = place;
+  part_->change_offset = index;
   return false;
 }
 
-std::uint32_t ChangeFinder::Pass(Revision revision, std::uint32_t count) {
-  const std::uint32_t first = std::exchange(revision_, revision) == revision ? passed_ : 0;
-  passed_ = first + count;
+std::uint32_t ChangeFinder::Advance(Revision revision, std::uint32_t count) {
+  const std::uint32_t first = std::exchange(revision_, revision) == revision ? next_index_ : 0;
+  next_index_ = first + count;
   return first;
 }
 
-bool ChangeFinder::IsSent(Revision revision, std::uint32_t place) const {
-  return revision <= call_->revision || (revision == call_->revision + 1 && place < call_->place);
+bool ChangeFinder::IsSent(Revision revision, std::uint32_t index) const {
+  return revision <= call_->revision ||
+         (revision == call_->revision + 1 && index < call_->change_offset);
 }
 
 }  // namespace cairn::kv

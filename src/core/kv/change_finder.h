@@ -11,7 +11,7 @@
 
 #include "api/range.h"
 #include "core/kv/changes.h"
-#include "core/kv/piece.h"
+#include "core/kv/effects_chunk.h"
 
 namespace cairn::kv {
 
@@ -20,48 +20,52 @@ using KeyFilter = std::function<bool(std::string_view key)>;
 
 struct FoundChange {
   Slot slot = 0;
-  std::size_t at = 0;  ///< In Changes::inline_changes(), or the change_index of its ChunkSpan.
+  std::size_t index = 0;  ///< In Changes::inline_changes(), or the change_index of its ChunkSpan.
   Change change = {};
-  std::uint32_t of_revision = 0;
-  const Piece::Deleted* in_piece = nullptr;  ///< Null unless the change is in a chunk.
+  std::uint32_t index_in_revision = 0;
+  const EffectsChunk::DeletedKey* chunk_entry = nullptr;  ///< Null unless the change is in a chunk.
 };
 
 class ChangeFinder {
  public:
   /// Returns a chunk that outlives the found changes, or null if the part's read limit is reached.
-  using ReadPiece = std::function<const Piece*(Slot slot, std::size_t number)>;
+  using ReadChunk = std::function<const EffectsChunk*(Slot slot, std::size_t number)>;
   /// The part ends after `max_bytes` of keys and values, and its end position is stored in `part`.
   /// The pointers must outlive this object.
-  ChangeFinder(const api::RangeCall* call, const KeyFilter* filter, std::size_t bytes,
-               ReadPiece read, api::RangePart* part)
-      : call_(call), filter_(filter), most_bytes_(bytes), read_(std::move(read)), part_(part) {}
+  ChangeFinder(const api::RangeCall* call, const KeyFilter* filter, std::size_t max_bytes,
+               ReadChunk read_chunk, api::RangePart* part)
+      : call_(call),
+        filter_(filter),
+        max_bytes_(max_bytes),
+        read_chunk_(std::move(read_chunk)),
+        part_(part) {}
 
   /// Adds the matching changes of the next block, up to `max_changes` for the whole part. Returns
   /// false if the part ends within this block.
-  bool AddBlock(Slot slot, const Changes& changes, std::size_t most);
-  [[nodiscard]] std::vector<FoundChange> Take() { return std::move(found_); }
+  bool AddBlock(Slot slot, const Changes& changes, std::size_t max_changes);
+  [[nodiscard]] std::vector<FoundChange> TakeChanges() { return std::move(found_); }
 
  private:
   /// These three return false if the part ends.
-  bool AddPiece(Slot slot, std::size_t number, const PieceSpan& span);
-  bool Add(const FoundChange& one);
-  bool EndBefore(Revision revision, std::uint32_t place);
+  bool AddChunk(Slot slot, std::size_t number, const ChunkSpan& span);
+  bool Add(const FoundChange& candidate);
+  bool EndBefore(Revision revision, std::uint32_t index);
   /// Advances over `count` changes of `revision`. Returns the first one's index in that revision.
-  std::uint32_t Pass(Revision revision, std::uint32_t count);
-  [[nodiscard]] bool IsSent(Revision revision, std::uint32_t place) const;
+  std::uint32_t Advance(Revision revision, std::uint32_t count);
+  [[nodiscard]] bool IsSent(Revision revision, std::uint32_t index) const;
 
   const api::RangeCall* call_;
   const KeyFilter* filter_;
-  std::size_t most_bytes_;
-  ReadPiece read_;
+  std::size_t max_bytes_;
+  ReadChunk read_chunk_;
   api::RangePart* part_;
-  std::size_t most_ = 0;
+  std::size_t max_changes_ = 0;
   std::vector<FoundChange> found_;
   std::size_t bytes_ = 0;
   Revision revision_ = 0;
-  std::uint32_t passed_ = 0;  // within revision_
+  std::uint32_t next_index_ = 0;  // within revision_
 };
 
-[[nodiscard]] bool IsIn(const api::RangeCall& range, std::string_view key);
+[[nodiscard]] bool IsInRange(const api::RangeCall& range, std::string_view key);
 
 }  // namespace cairn::kv

@@ -31,70 +31,70 @@
 #include "api/transaction.h"
 #include "base/common/block.h"
 #include "base/common/coding.h"
-#include "core/kv/piece.h"
+#include "core/kv/effects_chunk.h"
 
 namespace cairn::kv {
 
 /// Writes the effects of each block to the table while the block is applied.
-class Effects {
+class EffectsRecorder {
  public:
   /// The table is not owned and must outlive this object.
-  explicit Effects(Table* table, std::size_t piece_keys = kPieceKeys)
-      : table_(table), piece_keys_(piece_keys) {}
+  explicit EffectsRecorder(Table* table, std::size_t chunk_keys = kMaxChunkKeys)
+      : table_(table), chunk_keys_(chunk_keys) {}
 
   [[nodiscard]] static std::string RowKey(Slot slot) { return "e" + OrderedU64(slot); }
 
   void Begin(Slot slot, Revision before);
   /// Returns whether no client request was applied since Begin, given the current revision.
-  [[nodiscard]] bool AreNone(Revision revision) const;
+  [[nodiscard]] bool IsEmpty(Revision revision) const;
   /// Writes the block's row. Returns the ages of the deleted keys that are not in chunks, in the
   /// order of their deletion.
-  [[nodiscard]] std::vector<Age> End();
+  [[nodiscard]] std::vector<KeyAge> End();
   /// Returns the encoded row. Valid after End.
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
 
-  void Nothing(std::size_t place);
+  void RecordNoChange(std::size_t request_index);
   /// Records that a kDel request deleted its key.
-  void DeletedItsKey(const Age& age) { ages_.push_back(age); }
+  void RecordSingleDelete(const KeyAge& age) { ages_.push_back(age); }
 
   /// Starts a transaction. The caller then records its operations in order.
-  void BeginTransaction(std::size_t place, bool succeeded, bool is_first_version);
+  void BeginTransaction(std::size_t request_index, bool succeeded, bool is_first_version);
   /// Starts the revocation of a lease. The caller then records its keys as one delete.
-  void BeginEndOfLease(std::size_t place, bool is_first_version);
+  void BeginRevoke(std::size_t request_index, bool is_first_version);
   /// Replaces the record of the current request with "changed nothing".
-  void Withdraw();
+  void MarkUnchanged();
 
   /// Adds a key to the current delete. Keys must come in ascending order.
-  void Deleted(std::string_view key, const Age& age);
+  void AddDeletedKey(std::string_view key, const KeyAge& age);
   /// Ends the current delete and returns the number of its keys.
   std::uint64_t EndDelete();
-  void KeptValue(std::string_view value);
-  void KeptLease(std::uint64_t lease);
+  void RecordKeptValue(std::string_view value);
+  void RecordKeptLease(std::uint64_t lease);
   /// Records whether the comparisons of a nested transaction held.
-  void Chose(bool held);
+  void RecordBranch(bool held);
 
  private:
-  struct Open {
+  struct PendingDelete {
     std::uint64_t keys = 0;
-    std::uint64_t pieces = 0;
-    std::string spans = {};  // encoded spans of the flushed chunks
-    std::string rest = {};   // keys not yet flushed, encoded as a chunk
-    std::size_t rest_keys = 0;
-    std::string last = {};
+    std::uint64_t chunks = 0;
+    std::string spans = {};   // encoded spans of the flushed chunks
+    std::string buffer = {};  // keys not yet flushed, encoded as a chunk
+    std::size_t buffered_keys = 0;
+    std::string last_key = {};
   };
 
-  void BeginRequest(std::size_t place, std::uint8_t kind, bool is_first_version);
-  void WritePiece();
+  void BeginRequest(std::size_t request_index, std::uint8_t kind, bool is_first_version);
+  void FlushChunk();
 
   Table* table_;
-  std::size_t piece_keys_;
+  std::size_t chunk_keys_;
   Slot slot_ = 0;
   std::string bytes_;
-  std::vector<Age> ages_;
-  std::size_t pieces_ = 0;   // written for the current block
-  std::size_t kind_at_ = 0;  // of the current request, in bytes_
-  bool may_cut_ = false;
-  Open open_;
+  std::vector<KeyAge> ages_;
+  std::size_t chunks_ = 0;       // written for the current block
+  std::size_t kind_offset_ = 0;  // of the current request, in bytes_
+  bool allow_chunks_ = false;
+  PendingDelete pending_;
 };
 
 /// One change of a key. It lacks the key's age, which a block does not record.
@@ -105,29 +105,31 @@ struct Change {
   Revision revision = 0;
   std::uint64_t lease = 0;
   Author author = {};
-  std::uint32_t place = 0;     ///< In the block.
-  std::uint32_t deletion = 0;  ///< Numbers the block's deletes from 1; 0 for a put or a kDel.
+  std::uint32_t request_index = 0;  ///< In the block.
+  std::uint32_t delete_id = 0;      ///< Numbers the block's deletes from 1; 0 for a put or a kDel.
 };
 
 /// The summary of one chunk, as stored in the block's row of effects.
-struct PieceSpan {
-  std::size_t at = 0;  ///< The chunk's deletes come right before this inline change.
-  std::uint32_t keys = 0;
-  std::string_view first = {};  ///< Both keys point into the Changes.
-  std::string_view last = {};
+struct ChunkSpan {
+  std::size_t change_index = 0;  ///< The chunk's deletes come right before this inline change.
+  std::uint32_t key_count = 0;
+  std::string_view first_key = {};  ///< Both keys point into the Changes.
+  std::string_view last_key = {};
   Revision revision = 0;
   Author author = {};
-  std::uint32_t place = 0;     ///< In the block.
-  std::uint32_t deletion = 0;  ///< As in Change.
+  std::uint32_t request_index = 0;  ///< In the block.
+  std::uint32_t delete_id = 0;      ///< As in Change.
 
   /// Returns whether the chunk may have a key in [from, to). An empty `to` means no upper bound.
-  [[nodiscard]] bool Meets(std::string_view from, std::string_view to) const {
-    return last >= from && (to.empty() || first < to);
+  [[nodiscard]] bool Overlaps(std::string_view from, std::string_view to) const {
+    return last_key >= from && (to.empty() || first_key < to);
   }
-  [[nodiscard]] bool MayHave(std::string_view key) const { return first <= key && key <= last; }
+  [[nodiscard]] bool MayContain(std::string_view key) const {
+    return first_key <= key && key <= last_key;
+  }
   /// Returns the change that deletes `key`, which is one of the chunk's keys.
-  [[nodiscard]] Change Of(std::string_view key) const {
-    return {key, {}, true, revision, 0, author, place, deletion};
+  [[nodiscard]] Change MakeDelete(std::string_view key) const {
+    return {key, {}, true, revision, 0, author, request_index, delete_id};
   }
 };
 
@@ -138,8 +140,8 @@ class Changes {
   Changes(const Block& block, std::string_view effects);
 
   /// Returns all changes except the deletes that are stored in chunks.
-  [[nodiscard]] const std::vector<Change>& all() const { return changes_; }
-  [[nodiscard]] const std::vector<PieceSpan>& pieces() const { return pieces_; }
+  [[nodiscard]] const std::vector<Change>& inline_changes() const { return changes_; }
+  [[nodiscard]] const std::vector<ChunkSpan>& chunks() const { return chunks_; }
   /// These two return the store's revision before and after the block.
   [[nodiscard]] Revision before() const { return before_; }
   [[nodiscard]] Revision revision() const { return revision_; }
@@ -151,10 +153,10 @@ class Changes {
   void AddDeleted(Reader& effects);
 
   std::vector<Change> changes_;
-  std::vector<PieceSpan> pieces_;
+  std::vector<ChunkSpan> chunks_;
   std::vector<std::unique_ptr<const api::Transaction>> transactions_;
-  std::deque<std::string> texts_;  // owns the keys and values that are not in the block
-  std::uint32_t deletions_ = 0;
+  std::deque<std::string> strings_;  // owns the keys and values that are not in the block
+  std::uint32_t last_delete_id_ = 0;
   Revision before_ = 0;
   Revision revision_ = 0;
 };

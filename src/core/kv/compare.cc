@@ -4,36 +4,36 @@ namespace cairn::kv {
 namespace {
 
 template <typename T>
-bool Relates(api::Compare::Relation relation, const T& found, const T& operand) {
+bool SatisfiesRelation(api::Compare::Relation relation, const T& actual, const T& operand) {
   switch (relation) {
     case api::Compare::Relation::kEqual:
-      return found == operand;
+      return actual == operand;
     case api::Compare::Relation::kNotEqual:
-      return found != operand;
+      return actual != operand;
     case api::Compare::Relation::kLess:
-      return found < operand;
+      return actual < operand;
     case api::Compare::Relation::kGreater:
-      return found > operand;
+      return actual > operand;
   }
   return false;
 }
 
 }  // namespace
 
-bool Holds(const api::Compare& compare, const api::Entry& entry) {
+bool CompareHolds(const api::Compare& compare, const api::Entry& entry) {
   using Field = api::Compare::Field;
   if (compare.field == Field::kValue) {
-    return Relates(compare.relation, entry.value, compare.value);
+    return SatisfiesRelation(compare.relation, entry.value, compare.value);
   }
-  const std::uint64_t found = compare.field == Field::kVersion    ? entry.version
-                              : compare.field == Field::kCreated  ? entry.created
-                              : compare.field == Field::kRevision ? entry.revision
-                                                                  : entry.lease;
-  return Relates(compare.relation, found, compare.number);
+  const std::uint64_t actual = compare.field == Field::kVersion    ? entry.version
+                               : compare.field == Field::kCreated  ? entry.created
+                               : compare.field == Field::kRevision ? entry.revision
+                                                                   : entry.lease;
+  return SatisfiesRelation(compare.relation, actual, compare.number);
 }
 
-bool HoldsWithoutKey(const api::Compare& compare) {
-  return compare.field != api::Compare::Field::kValue && Holds(compare, api::Entry{});
+bool CompareHoldsWithoutKey(const api::Compare& compare) {
+  return compare.field != api::Compare::Field::kValue && CompareHolds(compare, api::Entry{});
 }
 
 }  // namespace cairn::kv

@@ -5,8 +5,8 @@
 
 namespace cairn::kv {
 
-[[nodiscard]] bool Holds(const api::Compare& compare, const api::Entry& entry);
+[[nodiscard]] bool CompareHolds(const api::Compare& compare, const api::Entry& entry);
 /// Returns the result for an absent key, or for a range without keys.
-[[nodiscard]] bool HoldsWithoutKey(const api::Compare& compare);
+[[nodiscard]] bool CompareHoldsWithoutKey(const api::Compare& compare);
 
 }  // namespace cairn::kv

@@ -44,20 +44,20 @@ std::uint64_t DigestOutcomes(std::uint64_t digest, std::span<const Outcome> outc
 std::optional<std::uint64_t> DigestState(
     const TableView& table, const std::function<bool(std::size_t bytes)>& should_continue) {
   std::uint64_t digest = 0;
-  bool is_whole = true;
+  bool is_complete = true;
   const TableView::Visit add = [&](std::string_view key, std::string_view row) {
     // The first byte of these rows describes this node's storage format, which may differ.
     if (!row.empty() && (key == kPositionRow || key.starts_with(kEntryPrefix))) {
       row.remove_prefix(1);
     }
     digest = ExtendDigest(ExtendDigest(digest, key), row);
-    return is_whole = should_continue(key.size() + row.size());
+    return is_complete = should_continue(key.size() + row.size());
   };
-  table.Scan("", kEffectRows, add);
-  if (is_whole) {
-    table.Scan(Effects::RowKey(FirstUnprunedSlot(table)), "", add);
+  table.Scan("", kEffectRowsBegin, add);
+  if (is_complete) {
+    table.Scan(EffectsRecorder::RowKey(FirstUnprunedSlot(table)), "", add);
   }
-  return is_whole ? std::optional(digest) : std::nullopt;
+  return is_complete ? std::optional(digest) : std::nullopt;
 }
 
 }  // namespace cairn::kv

@@ -9,16 +9,16 @@ namespace cairn::kv {
 namespace {
 
 /// Limits the size of the values that one step reads, since a block's effects may be large.
-constexpr std::size_t kErasedBytes = std::size_t{1} << 20;
+constexpr std::size_t kMaxErasedBytesPerStep = std::size_t{1} << 20;
 
 }  // namespace
 
-std::string EraseSome(Table* table, std::string_view from, std::string_view to, std::size_t rows) {
+std::string EraseRows(Table* table, std::string_view from, std::string_view to, std::size_t rows) {
   std::vector<std::string> keys;
   std::size_t bytes = 0;
   std::string rest;
-  const auto note = [&](std::string_view key, std::string_view value) {
-    if (keys.size() == rows || bytes >= kErasedBytes) {
+  const auto collect = [&](std::string_view key, std::string_view value) {
+    if (keys.size() == rows || bytes >= kMaxErasedBytesPerStep) {
       rest = key;
       return false;
     }
@@ -26,23 +26,23 @@ std::string EraseSome(Table* table, std::string_view from, std::string_view to, 
     bytes += value.size();
     return true;
   };
-  std::string gave_up = table->ScanSome(from, to, note, {.most_erased = 4 * rows});
+  std::string stopped_at = table->ScanSome(from, to, collect, {.most_erased = 4 * rows});
   for (const std::string& key : keys) {
     table->Erase(key);
   }
-  return gave_up.empty() ? rest : gave_up;
+  return stopped_at.empty() ? rest : stopped_at;
 }
 
 void EffectsSweep::Step(Slot base, std::size_t rows) {
   if (HasReached(base)) {
     return;
   }
-  std::string end = Effects::RowKey(base + 1);
-  next_ = EraseSome(table_, next_, end, rows);
+  std::string end = EffectsRecorder::RowKey(base + 1);
+  next_ = EraseRows(table_, next_, end, rows);
   table_->EndBlock();
   if (next_.empty()) {
     next_ = std::move(end);
-    reached_ = base;
+    swept_slot_ = base;
   }
 }
 

@@ -10,7 +10,7 @@
 
 namespace cairn::kv {
 
-inline constexpr std::size_t kSweptRows = 256;
+inline constexpr std::size_t kSweepRowsPerStep = 256;
 
 class EffectsSweep {
  public:
@@ -18,18 +18,18 @@ class EffectsSweep {
   explicit EffectsSweep(Table* table) : table_(table) {}
 
   /// Returns whether all effects up to `base` are erased.
-  [[nodiscard]] bool HasReached(Slot base) const { return reached_ >= base; }
+  [[nodiscard]] bool HasReached(Slot base) const { return swept_slot_ >= base; }
   /// Erases up to `rows` rows and calls Table::EndBlock. Requires: no block is half applied.
-  void Step(Slot base, std::size_t rows = kSweptRows);
+  void Step(Slot base, std::size_t rows = kSweepRowsPerStep);
 
  private:
   Table* table_;
-  Slot reached_ = 0;
+  Slot swept_slot_ = 0;
   std::string next_ = "e";
 };
 
 /// Erases at most `rows` rows in [from, to). Returns the key to resume at, or "" when done.
-[[nodiscard]] std::string EraseSome(Table* table, std::string_view from, std::string_view to,
+[[nodiscard]] std::string EraseRows(Table* table, std::string_view from, std::string_view to,
                                     std::size_t rows);
 
 }  // namespace cairn::kv

@@ -3,15 +3,16 @@
 namespace cairn::kv {
 
 bool FirstVersionLimits::Admit(const api::TxnPut& put) {
-  return put.lease == 0 || leases_->MakeRoom(put.lease, ++attached_[put.lease], *store_, slot_);
+  return put.lease == 0 ||
+         leases_->EnsureCapacity(put.lease, ++keys_per_lease_[put.lease], *store_, slot_);
 }
 
 bool FirstVersionLimits::Admit(const api::TxnDelete& del) {
-  return checks_->Visit(*store_, del.keys, [](const EntryView&) { return true; });
+  return check_budget_->Visit(*store_, del.keys, [](const EntryView&) { return true; });
 }
 
-TxnBudget FirstVersionLimits::BudgetOfDelete(const api::Transaction& transaction) {
-  return transaction.cuts_deletes ? TxnBudget{} : kNoLimit;
+TxnBudget FirstVersionLimits::DeleteBudget(const api::Transaction& transaction) {
+  return transaction.truncates_deletes ? TxnBudget{} : kUnlimitedTxnBudget;
 }
 
 }  // namespace cairn::kv

@@ -23,22 +23,22 @@ namespace cairn::kv {
 class FirstVersionLimits {
  public:
   /// No argument is owned. `check_budget` is what remains after the comparisons.
-  FirstVersionLimits(const Store* store, Leases* leases, Slot slot, TxnBudget* checks)
-      : store_(store), leases_(leases), slot_(slot), checks_(checks) {}
+  FirstVersionLimits(const Store* store, Leases* leases, Slot slot, TxnBudget* check_budget)
+      : store_(store), leases_(leases), slot_(slot), check_budget_(check_budget) {}
 
   /// These two return false if the operation makes the transaction too large.
   [[nodiscard]] bool Admit(const api::TxnPut& put);
   [[nodiscard]] bool Admit(const api::TxnDelete& del);
 
   /// Returns the budget at which each delete of the transaction stops.
-  [[nodiscard]] static TxnBudget BudgetOfDelete(const api::Transaction& transaction);
+  [[nodiscard]] static TxnBudget DeleteBudget(const api::Transaction& transaction);
 
  private:
   const Store* store_;
   Leases* leases_;
   Slot slot_;
-  TxnBudget* checks_;
-  std::map<api::LeaseId, std::size_t> attached_;  // keys that the puts so far will attach
+  TxnBudget* check_budget_;
+  std::map<api::LeaseId, std::size_t> keys_per_lease_;  // keys that the puts so far will attach
 };
 
 }  // namespace cairn::kv

@@ -21,16 +21,16 @@ class Gaps {
   }
 
   /// A key range between gaps, which may have entries.
-  struct Stretch {
+  struct Span {
     std::string from;
     std::string to;  ///< Exclusive; empty means no upper bound.
   };
   /// Returns the first span at or after `key`. The span ends where the next gap begins.
-  [[nodiscard]] Stretch From(std::string_view key) const;
+  [[nodiscard]] Span NextSpan(std::string_view key) const;
 
  private:
   void Split(std::string_view key);
-  void Keep(std::string from, std::string to);
+  void Insert(std::string from, std::string to);
 
   std::map<std::string, std::string, std::less<>> gaps_;  // end -> start; gaps do not touch
 };

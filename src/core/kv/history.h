@@ -27,7 +27,7 @@
 #include "api/range.h"
 #include "base/common/status.h"
 #include "core/kv/base.h"
-#include "core/kv/base_entries.h"
+#include "core/kv/base_reader.h"
 #include "core/kv/change_finder.h"
 #include "core/kv/part_limits.h"
 #include "core/kv/readable.h"
@@ -41,20 +41,20 @@ class History {
   using ReadBlock = std::function<Result<BlockPtr>(Slot slot)>;
   /// Fills as much of `bytes` as possible from `offset` of an encoded, decided block, and need not
   /// verify them. Returns the cost to charge against PartLimits::block_bytes.
-  using ReadBytes =
+  using ReadPartial =
       std::function<std::size_t(Slot slot, std::size_t offset, std::span<char> bytes)>;
   /// The pointers are not owned. `read_block` returns decided blocks. If `read_partial` is null,
   /// only whole blocks are read.
-  History(const StateMachine* machine, const VersionIndex* index, ReadBlock read,
-          ReadBytes read_bytes = nullptr)
+  History(const StateMachine* machine, const VersionIndex* index, ReadBlock read_block,
+          ReadPartial read_partial = nullptr)
       : machine_(machine),
         index_(index),
-        read_(std::move(read)),
-        read_some_(std::move(read_bytes)) {}
+        read_block_(std::move(read_block)),
+        read_partial_(std::move(read_partial)) {}
 
   /// Stops reading blocks up to the base, which must be applied and must never move back.
   void SetBase(Base base);
-  [[nodiscard]] const Base& base() const { return base_.base(); }
+  [[nodiscard]] const Base& base() const { return base_reader_.base(); }
 
   /// Returns the changes of an applied block, valid until the next call on this object. The newest
   /// blocks are cached, so their changes need no ledger read. Returns kCompacted for a slot up to
@@ -74,19 +74,19 @@ class History {
                                             const KeyFilter& filter = nullptr);
 
  private:
-  struct Told {
+  struct CachedBlock {
     BlockPtr block;
     Changes changes;
-    std::vector<Age> ages;  // after each inline change; created == 0 means unknown
-    std::size_t bytes = 0;  // charged to the cache
+    std::vector<KeyAge> ages;  // after each inline change; created == 0 means unknown
+    std::size_t bytes = 0;     // charged to the cache
   };
   /// The slot of a change, and its index in Changes::inline_changes().
-  using Place = std::pair<Slot, std::size_t>;
+  using ChangePosition = std::pair<Slot, std::size_t>;
   /// What is known about the version that a change replaced.
-  struct Replaced {
+  struct ReplacedVersion {
     bool exists = true;
-    Age age = {};  // created == 0 means unknown
-    std::optional<Place> place = {};
+    KeyAge age = {};  // created == 0 means unknown
+    std::optional<ChangePosition> position = {};
   };
 
   [[nodiscard]] Result<api::RangePart> ReadAt(const api::RangeCall& call);
@@ -101,35 +101,35 @@ class History {
   [[nodiscard]] Status AddPrevious(const api::RangeCall& call,
                                    const std::vector<FoundChange>& found, api::RangePart* part);
   /// Returns null if the undo log lacks the change.
-  [[nodiscard]] const UndoLog::Undo* UndoOf(const Change& change) const;
+  [[nodiscard]] const UndoLog::Undo* FindUndo(const Change& change) const;
   /// Searches for the versions that the changes replaced, first in their own blocks and then
   /// backwards to the last indexed block. Returns the earliest slot that it searched.
   [[nodiscard]] Result<Slot> SearchReplaced(const std::vector<FoundChange>& found,
-                                            std::vector<Replaced>* replaced);
+                                            std::vector<ReplacedVersion>* replaced);
   /// Returns kUnavailable if the answer needs the index, and the index ends before `searched`.
-  [[nodiscard]] Result<Entry> PreviousOf(const FoundChange& change, Replaced replaced,
-                                         Slot searched);
+  [[nodiscard]] Result<Entry> ReadPrevious(const FoundChange& change, ReplacedVersion replaced,
+                                           Slot searched);
   /// Fills in CachedBlock::ages for these changes, from the undo log, the index or the state.
-  [[nodiscard]] Status FindAges(const std::vector<Place>& places);
+  [[nodiscard]] Status ResolveAges(const std::vector<ChangePosition>& positions);
   /// Counts the ages of `keys` back from the state, down to the block at `first`.
-  [[nodiscard]] Status CountBack(std::unordered_map<std::string_view, Age> keys, Slot first);
+  [[nodiscard]] Status CountBack(std::unordered_map<std::string_view, KeyAge> keys, Slot first);
   /// Counts back over the chunks below `*number` that precede the inline change `index`, and lowers
   /// `*number`. A key that these chunks deleted gets the age that it had then. `sorted` lists
   /// `keys` in order. Returns false if the part's read limit is reached.
-  [[nodiscard]] bool CountBackOver(Slot slot, std::size_t at, std::size_t* number,
-                                   const std::vector<std::string_view>& sorted,
-                                   std::unordered_map<std::string_view, Age>* keys);
+  [[nodiscard]] bool CountBackOverChunks(Slot slot, std::size_t index, std::size_t* number,
+                                         const std::vector<std::string_view>& sorted,
+                                         std::unordered_map<std::string_view, KeyAge>* keys);
   /// Reads a chunk, unless the current call has already read it.
-  [[nodiscard]] const Piece& PieceOf(Slot slot, std::size_t number);
+  [[nodiscard]] const EffectsChunk& LoadChunk(Slot slot, std::size_t number);
   /// Reads a block, unless it is cached.
-  [[nodiscard]] Result<Told*> Tell(Slot slot);
+  [[nodiscard]] Result<CachedBlock*> LoadBlock(Slot slot);
   /// Drops all chunks, and evicts the oldest blocks beyond the cache limit, except `resume_slot_`.
-  void Forget();
-  [[nodiscard]] bool HasToldEnough() const;
+  void TrimCache();
+  [[nodiscard]] bool IsReadLimitReached() const;
   /// Returns the entry of a version, with the value from its block or from the base.
-  [[nodiscard]] Result<Entry> EntryOf(std::string_view key, const Version& version);
+  [[nodiscard]] Result<Entry> ReadEntry(std::string_view key, const Version& version);
   /// Returns the first revision at which the store can be read.
-  [[nodiscard]] Revision Compacted() const {
+  [[nodiscard]] Revision CompactedRevision() const {
     return std::max(machine_->compacted(), base().revision);
   }
   /// Returns the first slot whose block ends beyond `revision`, which must not be below the base.
@@ -137,18 +137,18 @@ class History {
 
   const StateMachine* machine_;
   const VersionIndex* index_;
-  ReadBlock read_;
-  ReadBytes read_some_;
-  BaseEntries base_;
-  std::map<Slot, Told> told_;
-  std::size_t told_bytes_ = 0;
+  ReadBlock read_block_;
+  ReadPartial read_partial_;
+  BaseReader base_reader_;
+  std::map<Slot, CachedBlock> cache_;
+  std::size_t cache_bytes_ = 0;
   // The last part of changes ended within this block, so the next part needs it again.
-  Slot unfinished_ = 0;
+  Slot resume_slot_ = 0;
   // These four belong to the part that is being read.
-  std::map<Place, std::unique_ptr<const Piece>> pieces_;  // by slot and number
+  std::map<ChangePosition, std::unique_ptr<const EffectsChunk>> chunks_;  // by slot and number
   PartLimits limits_;
-  std::size_t read_blocks_ = 0;
-  std::size_t read_bytes_ = 0;
+  std::size_t blocks_read_ = 0;
+  std::size_t bytes_read_ = 0;
 };
 
 }  // namespace cairn::kv

@@ -11,18 +11,18 @@ class KeyBudget {
  public:
   /// Creates an unlimited budget.
   KeyBudget() = default;
-  explicit KeyBudget(std::size_t keys) : left_(keys) {}
+  explicit KeyBudget(std::size_t keys) : remaining_(keys) {}
 
-  [[nodiscard]] bool IsLimited() const { return left_ != kUnlimited; }
-  [[nodiscard]] bool IsSpent() const { return left_ == 0; }
-  void Spend(std::size_t keys) { left_ -= IsLimited() ? std::min(keys, left_) : 0; }
-  void SpendEntry(std::size_t bytes) { Spend(1 + bytes / kBytesOfAKey); }
+  [[nodiscard]] bool IsLimited() const { return remaining_ != kUnlimited; }
+  [[nodiscard]] bool IsSpent() const { return remaining_ == 0; }
+  void Spend(std::size_t keys) { remaining_ -= IsLimited() ? std::min(keys, remaining_) : 0; }
+  void SpendEntry(std::size_t bytes) { Spend(1 + bytes / kBytesPerKey); }
 
  private:
   static constexpr std::size_t kUnlimited = ~std::size_t{0};
-  static constexpr std::size_t kBytesOfAKey = 256;
+  static constexpr std::size_t kBytesPerKey = 256;
 
-  std::size_t left_ = kUnlimited;
+  std::size_t remaining_ = kUnlimited;
 };
 
 }  // namespace cairn::kv

@@ -23,9 +23,9 @@ struct PartLimits {
   std::size_t versions = 4096;
   /// Items that may each need a table lookup: changes that are not indexed yet, changes with
   /// previous values, and the keys of a lease.
-  std::size_t counted_back = 512;
+  std::size_t lookups = 512;
   /// Bytes of the newest blocks that stay cached between calls, for watches.
-  std::size_t kept_bytes = std::size_t{4} << 20;
+  std::size_t cache_bytes = std::size_t{4} << 20;
 };
 
 }  // namespace cairn::kv

@@ -12,7 +12,7 @@ namespace cairn::kv {
 namespace {
 
 /// A part may count this many times as much as it may return: counting is cheaper than sending.
-constexpr std::size_t kCountedPerSent = 4;
+constexpr std::size_t kCountLimitFactor = 4;
 
 /// Returns whether the call uses only options that older releases support.
 bool IsPlain(const api::RangeCall& range) {
@@ -25,12 +25,12 @@ class PartReader {
       : table_(table), range_(range), limits_(limits), is_plain_(IsPlain(range)) {}
 
   /// `store`, if not null, must be the store on top of the table.
-  api::RangePart Read(const ReadPoint& at, const Store* present) && {
+  api::RangePart Read(const ViewPosition& at, const Store* store) && {
     part_ = {.slot = at.slot, .revision = at.revision, .compacted = at.compacted};
     if (range_.to.empty() || range_.from < range_.to) {
-      std::string rest = range_.lease == 0 ? ScanKeys(present) : ScanLease();
+      std::string rest = range_.lease == 0 ? ScanKeys(store) : ScanLease();
       if (!rest.empty() && (!IsFull() || range_.counts_rest)) {
-        EndAt(std::move(rest), present);
+        EndAt(std::move(rest), store);
       }
     }
     return std::move(part_);
@@ -40,71 +40,72 @@ class PartReader {
   [[nodiscard]] bool IsFull() const { return range_.limit != 0 && admitted_ >= range_.limit; }
 
   /// These two return the key to resume at if they stopped at a scan limit, or else "".
-  std::string ScanKeys(const Store* present) {
+  std::string ScanKeys(const Store* store) {
     // A lookup costs a fraction of a scan, and etcd's clients read each key as a range.
-    if (present != nullptr && range_.to == api::KeyAfter(range_.from)) {
+    if (store != nullptr && range_.to == api::KeyAfter(range_.from)) {
       const std::string row = kEntryPrefix + range_.from;
       const bool needs_value = !range_.keys_only && !range_.count_only;
-      if (const auto record =
-              needs_value ? present->table().Get(row) : present->table().GetHead(row)) {
+      if (const auto record = needs_value ? store->table().Get(row) : store->table().GetHead(row)) {
         Add({range_.from, *record});
       }
       return {};
     }
-    const TableView::Take take = [this](const Tally& tally) { return Take(tally); };
+    const TableView::Take take = [this](const Tally& tally) { return AddTally(tally); };
     const auto add = [this](const EntryView& entry) { return Add(entry); };
-    const TableView::Some how{.take = range_.count_only || range_.counts_rest ? take : nullptr,
-                              .most_erased = limits_.erased};
-    return present != nullptr ? present->ScanSome(range_.from, range_.to, add, how)
-                              : ScanSomeEntries(table_, range_.from, range_.to, add, how);
+    const TableView::Some options{.take = range_.count_only || range_.counts_rest ? take : nullptr,
+                                  .most_erased = limits_.erased};
+    return store != nullptr ? store->ScanSome(range_.from, range_.to, add, options)
+                            : ScanSomeEntries(table_, range_.from, range_.to, add, options);
   }
 
   std::string ScanLease() {
     const std::string prefix = Leases::MemberKey(range_.lease, "");
     std::vector<std::string> members;
     std::string rest;
-    const auto note = [&](std::string_view member, std::string_view /*value*/) {
-      const bool has_room = members.size() < limits_.counted_back;
-      (has_room ? members.emplace_back() : rest) = member.substr(prefix.size());
-      return has_room;
+    const auto collect = [&](std::string_view member, std::string_view /*value*/) {
+      const bool has_capacity = members.size() < limits_.lookups;
+      (has_capacity ? members.emplace_back() : rest) = member.substr(prefix.size());
+      return has_capacity;
     };
-    const std::string gave_up = table_.ScanSome(
+    const std::string stopped_at = table_.ScanSome(
         prefix + range_.from, range_.to.empty() ? api::EndOfPrefix(prefix) : prefix + range_.to,
-        note, {.most_erased = limits_.erased});
-    bool goes_on = true;
+        collect, {.most_erased = limits_.erased});
+    bool keep_going = true;
     const auto add = [&](const EntryView& entry) {
       // The member row may be stale.
-      return goes_on = HeadOf(entry).lease != range_.lease || Add(entry);
+      return keep_going = DecodeHead(entry).lease != range_.lease || Add(entry);
     };
-    ScanEntriesOfKeys(table_, members, add);
-    return !goes_on ? std::string() : gave_up.empty() ? rest : gave_up.substr(prefix.size());
+    ScanEntriesForKeys(table_, members, add);
+    return !keep_going          ? std::string()
+           : stopped_at.empty() ? rest
+                                : stopped_at.substr(prefix.size());
   }
 
-  static RecordHead HeadOf(const EntryView& entry) {
+  static RecordHead DecodeHead(const EntryView& entry) {
     std::string_view value;
     return DecodeRecord(entry.record, &value);
   }
 
-  [[nodiscard]] bool Admits(const EntryView& entry) const {
+  [[nodiscard]] bool MatchesFilter(const EntryView& entry) const {
     if (is_plain_) {
       return true;
     }
-    const RecordHead head = HeadOf(entry);
-    return range_.filter.Admits(head.revision, head.created);
+    const RecordHead head = DecodeHead(entry);
+    return range_.filter.Matches(head.revision, head.created);
   }
 
   bool Add(const EntryView& entry) {
     if (IsFull() && !range_.counts_rest) {
       return false;
     }
-    const bool is_admitted = !IsFull() && Admits(entry);
+    const bool is_admitted = !IsFull() && MatchesFilter(entry);
     const bool is_sent = is_admitted && !range_.count_only;
     // With a raised limit, a part never exceeds that limit, unless a default-sized part would too.
     const bool has_enough_bytes =
         sent_bytes_ >= limits_.bytes ||
         (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + entry.bytes() > limits_.bytes);
-    if (part_.count >= kCountedPerSent * limits_.entries ||
-        passed_bytes_ >= kCountedPerSent * limits_.bytes ||
+    if (part_.count >= kCountLimitFactor * limits_.entries ||
+        unsent_bytes_ >= kCountLimitFactor * limits_.bytes ||
         (is_sent && (has_enough_bytes || part_.entries.size() == limits_.entries))) {
       part_.next = entry.key;
       return false;
@@ -113,7 +114,7 @@ class PartReader {
     admitted_ += is_admitted ? 1 : 0;
     // Unsent values count too, because callers split their reads and deletes where parts end. With
     // counts_rest nothing is split, so only the bytes actually read count.
-    (is_sent ? sent_bytes_ : passed_bytes_) +=
+    (is_sent ? sent_bytes_ : unsent_bytes_) +=
         !is_sent && range_.counts_rest ? entry.key.size() + entry.record.size() : entry.bytes();
     if (is_sent) {
       part_.entries.push_back(range_.keys_only ? entry.WithoutValue() : entry.Copy());
@@ -122,37 +123,37 @@ class PartReader {
   }
 
   /// Counts a run of entries without visiting them. A plain part ends at the same key either way.
-  bool Take(const Tally& tally) {
+  bool AddTally(const Tally& tally) {
     const std::uint64_t count = part_.count + tally.entries;
     const bool needs_no_heads =
         range_.counts_rest ? range_.count_only || IsFull()
                            : range_.limit == 0 ||
                                  (range_.filter == api::RevisionFilter{} && count <= range_.limit);
     const std::uint64_t bytes = range_.counts_rest ? 0 : tally.bytes;  // It reads no values.
-    if (!needs_no_heads || count > kCountedPerSent * limits_.entries ||
-        passed_bytes_ + bytes > kCountedPerSent * limits_.bytes) {
+    if (!needs_no_heads || count > kCountLimitFactor * limits_.entries ||
+        unsent_bytes_ + bytes > kCountLimitFactor * limits_.bytes) {
       return false;
     }
     part_.count = count;
     admitted_ += tally.entries;
-    passed_bytes_ += bytes;
+    unsent_bytes_ += bytes;
     return true;
   }
 
   /// Ends the part after the scan stopped at `rest`, which need not be an existing key.
-  void EndAt(std::string rest, const Store* present) {
+  void EndAt(std::string rest, const Store* store) {
     // A client that asks for one extra entry takes `next` to be that entry, so the key must exist.
-    const bool tells_of_more = is_plain_ && range_.view == api::View::kPresent &&
-                               !part_.entries.empty() && part_.count + 1 == range_.limit;
+    const bool next_must_exist = is_plain_ && range_.view == api::View::kPresent &&
+                                 !part_.entries.empty() && part_.count + 1 == range_.limit;
     const auto add = [this](const EntryView& entry) { return Add(entry) && !IsFull(); };
-    if (!tells_of_more) {
+    if (!next_must_exist) {
       part_.next = std::move(rest);
     } else if (part_.entries.back().key > range_.from) {
       part_.next = std::move(part_.entries.back().key);
       part_.entries.pop_back();
       --part_.count;
-    } else if (present != nullptr) {
-      present->ScanViews({rest, range_.to}, add);
+    } else if (store != nullptr) {
+      store->ScanViews({rest, range_.to}, add);
     } else {
       ScanEntries(table_, rest, range_.to, add);
     }
@@ -165,7 +166,7 @@ class PartReader {
   api::RangePart part_;
   std::uint64_t admitted_ = 0;  // entries that count towards range_.limit
   std::size_t sent_bytes_ = 0;
-  std::size_t passed_bytes_ = 0;
+  std::size_t unsent_bytes_ = 0;
 };
 
 }  // namespace
@@ -173,10 +174,10 @@ class PartReader {
 bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
                   const PartLimits& limits) {
   // Only a part whose single entry is at `from` has to scan on to the next key (PartReader::EndAt).
-  const bool may_look_far =
+  const bool may_scan_far =
       range.view == api::View::kPresent && range.limit == 2 && !range.count_only && IsPlain(range);
-  return !may_look_far ||
-         machine.store().PassErased(api::KeyAfter(range.from), range.to, limits.erased);
+  return !may_scan_far ||
+         machine.store().SkipErased(api::KeyAfter(range.from), range.to, limits.erased);
 }
 
 api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,
@@ -185,8 +186,8 @@ api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& rang
       .Read({machine.applied(), machine.revision(), machine.compacted()}, &machine.store());
 }
 
-api::RangePart ReadRange(const TableView& table, const ReadPoint& at, const api::RangeCall& range,
-                         const PartLimits& limits) {
+api::RangePart ReadRange(const TableView& table, const ViewPosition& at,
+                         const api::RangeCall& range, const PartLimits& limits) {
   return PartReader(table, range, limits).Read(at, nullptr);
 }
 
@@ -194,17 +195,19 @@ Result<api::RangePart> ReadKeys(
     const api::RangeCall& range, const PartLimits& limits,
     const std::function<Result<api::RangePart>(const api::RangeCall&)>& read,
     const std::function<bool()>& time_is_up) {
-  api::RangeCall one{
-      .stale = true, .view = api::View::kAt, .revision = range.revision, .goes_on = range.goes_on};
+  api::RangeCall key_call{.stale = true,
+                          .view = api::View::kAt,
+                          .revision = range.revision,
+                          .is_continuation = range.is_continuation};
   api::RangePart part{.revision = range.revision};
   std::size_t bytes = 0;
   for (const std::string& key : range.keys) {
-    if (!IsIn(range, key)) {  // Permissions were checked only for the range.
+    if (!IsInRange(range, key)) {  // Permissions were checked only for the range.
       return Status::Usage("a key lies outside the range");
     }
-    one.from = key;
-    one.to.assign(key).push_back('\0');
-    Result<api::RangePart> found = read(one);
+    key_call.from = key;
+    key_call.to.assign(key).push_back('\0');
+    Result<api::RangePart> found = read(key_call);
     CAIRN_RETURN_IF_ERROR(found.status());
     api::RangePart single = std::move(found).value();
     for (api::Entry& entry : single.entries) {
@@ -218,7 +221,7 @@ Result<api::RangePart> ReadKeys(
   return part;
 }
 
-api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_cut) {
+api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_truncated) {
   Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
   if (!transaction.ok()) {
     return {Code::kUsage, transaction.status().message(), 0, {}};
@@ -226,8 +229,8 @@ api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, boo
   if (!api::IsReadOnly(transaction.value())) {
     return {Code::kUsage, "a transaction with a put or a delete must be sent as a write", 0, {}};
   }
-  const Applied read = machine->Read(std::move(transaction).value());
-  *is_cut = std::ranges::any_of(read.result.parts, &api::TxnPart::more);
+  const TransactionOutcome read = machine->Read(std::move(transaction).value());
+  *is_truncated = std::ranges::any_of(read.result.parts, &api::TxnPart::more);
   const bool has_run = read.code == Code::kOk || read.code == Code::kConditionFailed;
   return {.code = read.code,
           .message = api::DescribeOutcome(read.code),

@@ -10,14 +10,14 @@
 namespace cairn::kv {
 
 /// The position of the state machine when a view of its table was taken.
-struct ReadPoint {
+struct ViewPosition {
   Slot slot = 0;
   Revision revision = 0;
   Revision compacted = 0;
 };
 
 /// Reads the first part of the range from a view of the table, within the limits.
-[[nodiscard]] api::RangePart ReadRange(const TableView& table, const ReadPoint& at,
+[[nodiscard]] api::RangePart ReadRange(const TableView& table, const ViewPosition& at,
                                        const api::RangeCall& range, const PartLimits& limits = {});
 /// Skips, within the limits, the tombstones that ReadRange would have to step over in a single
 /// call. Returns false if more remain; call it again, in this turn or a later one.
@@ -37,6 +37,6 @@ struct ReadPoint {
 /// Runs RangeCall::transaction. The answer's code is kUsage if the transaction is invalid or
 /// writes. Sets `is_truncated` if the answer omits entries.
 [[nodiscard]] api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded,
-                                          bool* is_cut);
+                                          bool* is_truncated);
 
 }  // namespace cairn::kv

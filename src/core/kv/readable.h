@@ -13,9 +13,9 @@ namespace cairn::kv {
 [[nodiscard]] Status CheckReadable(const StateMachine& machine, const Base& base,
                                    const api::RangeCall& call);
 /// Returns the revision to report to a client whose call failed with kCompacted.
-[[nodiscard]] Revision FirstReadable(const StateMachine& machine, const Base& base,
-                                     const api::RangeCall& call);
+[[nodiscard]] Revision FirstReadableRevision(const StateMachine& machine, const Base& base,
+                                             const api::RangeCall& call);
 /// Returns the kCompacted status for a read below the base.
-[[nodiscard]] Status Pruned(const Base& base);
+[[nodiscard]] Status PrunedError(const Base& base);
 
 }  // namespace cairn::kv

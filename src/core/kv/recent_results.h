@@ -17,13 +17,13 @@ namespace cairn::kv {
 class RecentResults {
  public:
   /// `max_bytes` is the memory use to which Trim shrinks the cache.
-  explicit RecentResults(std::size_t most = std::size_t{16} << 20) : most_(most) {}
+  explicit RecentResults(std::size_t max_bytes = std::size_t{16} << 20) : max_bytes_(max_bytes) {}
 
   void Add(ClientId client, Sequence sequence, std::string result) {
-    bytes_ += kBeside + result.size();
-    const auto [place, added] = results_.try_emplace({client, sequence});
-    bytes_ -= added ? 0 : kBeside + place->second.size();
-    place->second = std::move(result);
+    bytes_ += kEntryOverhead + result.size();
+    const auto [it, added] = results_.try_emplace({client, sequence});
+    bytes_ -= added ? 0 : kEntryOverhead + it->second.size();
+    it->second = std::move(result);
     if (added) {
       order_.emplace_back(client, sequence);
     }
@@ -31,9 +31,9 @@ class RecentResults {
   /// Evicts the oldest results beyond the limit, but never the newest. Call it before a block, so
   /// that all of the block's results are available for its replies.
   void Trim() {
-    while (bytes_ > most_ && order_.size() > 1) {
+    while (bytes_ > max_bytes_ && order_.size() > 1) {
       const auto oldest = results_.find(order_.front());
-      bytes_ -= kBeside + oldest->second.size();
+      bytes_ -= kEntryOverhead + oldest->second.size();
       results_.erase(oldest);
       order_.pop_front();
     }
@@ -45,9 +45,9 @@ class RecentResults {
   }
 
  private:
-  static constexpr std::size_t kBeside = 160;  // Bytes.
+  static constexpr std::size_t kEntryOverhead = 160;  // Bytes.
 
-  std::size_t most_;
+  std::size_t max_bytes_;
   std::size_t bytes_ = 0;
   std::map<std::pair<ClientId, Sequence>, std::string> results_;
   std::deque<std::pair<ClientId, Sequence>> order_;

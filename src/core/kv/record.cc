@@ -4,10 +4,10 @@
 
 namespace cairn::kv {
 
-HeadBytes::HeadBytes(const RecordHead& head) : bytes_() {
+EncodedRecordHead::EncodedRecordHead(const RecordHead& head) : bytes_() {
   char* end = bytes_.data();
-  *end++ = static_cast<char>((head.continues ? kContinuesFlag : 0) |
-                             (head.placed ? kPlacedFlag : 0) | (head.separate ? kSeparateFlag : 0));
+  *end++ = static_cast<char>((head.is_delta ? kDeltaFlag : 0) | (head.placed ? kPlacedFlag : 0) |
+                             (head.separate ? kSeparateFlag : 0));
   for (const std::uint64_t number :
        {head.slot, head.revision, head.revision - head.created, head.version, head.lease}) {
     end = PutVarint(number, end);
@@ -16,14 +16,14 @@ HeadBytes::HeadBytes(const RecordHead& head) : bytes_() {
 }
 
 void EncodeRecord(const RecordHead& head, std::string_view value, std::string* record) {
-  record->assign(HeadBytes(head).view()).append(value);
+  record->assign(EncodedRecordHead(head).view()).append(value);
 }
 
 RecordHead DecodeRecord(std::string_view record, std::string_view* value) {
   Reader r(record);
   RecordHead head;
   const std::uint8_t flags = r.U8();
-  head.continues = (flags & kContinuesFlag) != 0;
+  head.is_delta = (flags & kDeltaFlag) != 0;
   head.placed = (flags & kPlacedFlag) != 0;
   head.separate = (flags & kSeparateFlag) != 0;
   head.slot = r.Varint();
@@ -49,7 +49,7 @@ std::size_t ValueSize(std::string_view record) {
 MergedRecord::MergedRecord(std::optional<std::string_view> older, std::string_view newer)
     : head_(Merge(older, newer)) {}
 
-std::string MergedRecord::Text() const {
+std::string MergedRecord::ToString() const {
   std::string text;
   text.reserve(head().size() + value_.size());
   text.append(head()).append(value_);
@@ -58,23 +58,23 @@ std::string MergedRecord::Text() const {
 
 RecordHead MergedRecord::Merge(std::optional<std::string_view> older, std::string_view newer) {
   RecordHead head = DecodeRecord(newer, &value_);
-  if (head.continues) {
-    head.continues = false;
+  if (head.is_delta) {
+    head.is_delta = false;
     if (older) {
       std::string_view replaced;
       RecordHead before = DecodeRecord(*older, &replaced);
       if (before.revision == head.revision) {
-        continues_ = before.continues;
+        is_delta_ = before.is_delta;
         before.placed = head.placed;
         before.separate = head.separate;
         return before;  // the older record already contains the newer one
       }
-      head.continues = before.continues;
+      head.is_delta = before.is_delta;
       head.created = before.created;
       head.version += before.version;
     }
   }
-  continues_ = head.continues;
+  is_delta_ = head.is_delta;
   return head;
 }
 

@@ -24,32 +24,32 @@
 namespace cairn::kv {
 
 /// When a key was created and how often it has been put since. Blocks do not record either.
-struct Age {
+struct KeyAge {
   Revision created = 0;
   std::uint64_t version = 0;
 };
 
 /// A key's entry without its value.
 struct RecordHead {
-  bool continues = false;     ///< `created` and `version` do not yet include older records.
+  bool is_delta = false;      ///< `created` and `version` do not yet include older records.
   Slot slot = 0;              ///< The block that last wrote the key.
   Revision revision = 0;      ///< Revision of the last put (etcd: mod_revision).
   Revision created = 0;       ///< Revision of the first put (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since the creation.
   std::uint64_t lease = 0;    ///< 0: none.
-  bool placed = false;        ///< Only in old states: storage/migration/placed_values.h.
+  bool placed = false;        ///< Only in old states: storage/migration/external_values.h.
   bool separate = false;      ///< The value is stored in another row.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };
 
-inline constexpr int kContinuesFlag = 1;
+inline constexpr int kDeltaFlag = 1;
 inline constexpr int kPlacedFlag = 2;
 inline constexpr int kSeparateFlag = 4;
 
-class HeadBytes {
+class EncodedRecordHead {
  public:
-  explicit HeadBytes(const RecordHead& head);
+  explicit EncodedRecordHead(const RecordHead& head);
   [[nodiscard]] std::string_view view() const { return {bytes_.data(), size_}; }
 
  private:
@@ -63,7 +63,7 @@ void EncodeRecord(const RecordHead& head, std::string_view value, std::string* r
 RecordHead DecodeRecord(std::string_view record, std::string_view* value);
 
 [[nodiscard]] inline bool IsSeparate(std::string_view record) {
-  return !record.empty() && (record.front() & ~kContinuesFlag) == kSeparateFlag;
+  return !record.empty() && (record.front() & ~kDeltaFlag) == kSeparateFlag;
 }
 /// These two return the size that applies with the value inline, even for a separate record.
 [[nodiscard]] std::size_t RecordSize(std::string_view record);
@@ -78,16 +78,16 @@ class MergedRecord {
   /// The merged record is head() followed by value().
   [[nodiscard]] std::string_view head() const { return head_.view(); }
   [[nodiscard]] std::string_view value() const { return value_; }
-  [[nodiscard]] bool continues() const { return continues_; }
-  [[nodiscard]] std::string Text() const;
+  [[nodiscard]] bool is_delta() const { return is_delta_; }
+  [[nodiscard]] std::string ToString() const;
 
  private:
   /// Also sets value_ and is_delta_.
   RecordHead Merge(std::optional<std::string_view> older, std::string_view newer);
 
   std::string_view value_;
-  bool continues_ = false;
-  HeadBytes head_;
+  bool is_delta_ = false;
+  EncodedRecordHead head_;
 };
 
 }  // namespace cairn::kv

@@ -16,16 +16,16 @@ Checkpoint ReadCheckpointFields(Reader* r) {
 
 }  // namespace
 
-void Retention::Retain(const RetentionPolicy& wanted) {
+void Retention::SetPolicy(const RetentionPolicy& new_policy) {
   // A checkpoint file contains the hashes that the policy at its slot keeps.
-  if (wanted.drop_hashes != policy.drop_hashes ||
-      (wanted.kind == RetentionPolicy::Kind::kAll && !ordered)) {
-    Withdraw();
+  if (new_policy.drop_hashes != policy.drop_hashes ||
+      (new_policy.kind == RetentionPolicy::Kind::kAll && !ordered)) {
+    WithdrawPending();
   }
-  policy = wanted;
+  policy = new_policy;
 }
 
-bool Retention::Agree(const PruneRecord& record, Slot slot) {
+bool Retention::ApplyPrune(const PruneRecord& record, Slot slot) {
   // Revisions are not compared: a node with a wrong revision must still learn the agreed digest.
   if (record.slot != pending.slot) {
     return false;
@@ -36,14 +36,14 @@ bool Retention::Agree(const PruneRecord& record, Slot slot) {
   }
   digest = record.digest;
   agreed_at = slot;
-  Withdraw();
+  WithdrawPending();
   return true;
 }
 
 std::string EncodeRetention(const Retention& retention) {
   Writer w;
   WritePolicy(retention.policy, &w);
-  WriteCheckpointFields(retention.pending, &w.U64(retention.gate).U64(retention.hashes_from));
+  WriteCheckpointFields(retention.pending, &w.U64(retention.enabled_at).U64(retention.hashes_from));
   WriteCheckpointFields(retention.agreed, &w.U8(retention.ordered ? 1 : 0));
   return w.Digest(retention.digest).U64(retention.agreed_at).Take();
 }
@@ -52,7 +52,7 @@ std::optional<Retention> DecodeRetention(std::string_view row) {
   Reader r(row);
   const std::optional<RetentionPolicy> policy = ReadPolicy(&r);
   const Retention retention{.policy = policy.value_or(RetentionPolicy{}),
-                            .gate = r.U64(),
+                            .enabled_at = r.U64(),
                             .hashes_from = r.U64(),
                             .pending = ReadCheckpointFields(&r),
                             .ordered = r.U8() != 0,
@@ -62,7 +62,7 @@ std::optional<Retention> DecodeRetention(std::string_view row) {
   return policy && r.AtEnd() ? std::optional(retention) : std::nullopt;
 }
 
-std::optional<Retention> RetentionOf(const Table& table) {
+std::optional<Retention> LoadRetention(const Table& table) {
   const std::optional<std::string> row = table.Get(kRetentionRow);
   return row ? DecodeRetention(*row) : Retention{};
 }

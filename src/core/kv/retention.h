@@ -35,7 +35,7 @@ struct Checkpoint {
 
 struct Retention {
   RetentionPolicy policy = {};
-  Slot gate = 0;         ///< Slot of the kVersion that raised the version to 3 or above.
+  Slot enabled_at = 0;   ///< Slot of the kVersion that raised the version to 3 or above.
   Slot hashes_from = 0;  ///< Slot of the last checkpoint agreed under drop_hashes, or 0.
   Checkpoint pending = {};
   bool ordered = false;  ///< See CheckpointRecord.
@@ -44,10 +44,10 @@ struct Retention {
   Slot agreed_at = 0;  ///< Slot of the agreed checkpoint's kPrune.
 
   /// Applies a well-formed kRetain.
-  void Retain(const RetentionPolicy& wanted);
+  void SetPolicy(const RetentionPolicy& new_policy);
   /// Applies a well-formed kPrune. Returns false if it does not name the pending checkpoint.
-  [[nodiscard]] bool Agree(const PruneRecord& record, Slot slot);
-  void Withdraw() {
+  [[nodiscard]] bool ApplyPrune(const PruneRecord& record, Slot slot);
+  void WithdrawPending() {
     pending = {};
     ordered = false;
   }
@@ -61,6 +61,6 @@ inline constexpr std::string_view kRetentionRow = "p";
 /// Returns nullopt if the row is damaged.
 [[nodiscard]] std::optional<Retention> DecodeRetention(std::string_view row);
 /// Decodes the table's row like DecodeRetention. Without a row, the policy is to keep all blocks.
-[[nodiscard]] std::optional<Retention> RetentionOf(const Table& table);
+[[nodiscard]] std::optional<Retention> LoadRetention(const Table& table);
 
 }  // namespace cairn::kv

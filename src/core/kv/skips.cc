@@ -17,31 +17,31 @@ constexpr std::size_t kSkipBytes = 32;
 Skips::Skips(Table* table) : table_(table) {
   const std::string bytes = table_->Get(kSkipsKey).value_or("");
   for (Reader r(bytes); r.ok() && !r.AtEnd();) {
-    all_.push_back({r.U64(), r.U64(), r.U64(), r.U64()});
+    skips_.push_back({r.U64(), r.U64(), r.U64(), r.U64()});
   }
 }
 
-bool Skips::IsWhole(const Table& table) {
+bool Skips::IsValid(const Table& table) {
   return table.Get(kSkipsKey).value_or("").size() % kSkipBytes == 0;
 }
 
 void Skips::Add(const Skip& skip) {
-  all_.push_back(skip);
+  skips_.push_back(skip);
   Writer w;
-  for (const Skip& each : all_) {
-    w.U64(each.slot).U64(each.sure).U64(each.from).U64(each.to);
+  for (const Skip& stored : skips_) {
+    w.U64(stored.slot).U64(stored.common_until).U64(stored.from).U64(stored.to);
   }
   table_->Put(kSkipsKey, w.bytes());
 }
 
-const Skip* Skips::Over(Revision revision) const {
-  const Skip* const skip = Doubting(revision);
+const Skip* Skips::FindCovering(Revision revision) const {
+  const Skip* const skip = FindDiverging(revision);
   return skip != nullptr && skip->from < revision ? skip : nullptr;
 }
 
-const Skip* Skips::Doubting(Revision revision) const {
-  const auto skip = std::ranges::upper_bound(all_, revision, {}, &Skip::to);
-  return skip != all_.end() && skip->sure < revision ? &*skip : nullptr;
+const Skip* Skips::FindDiverging(Revision revision) const {
+  const auto skip = std::ranges::upper_bound(skips_, revision, {}, &Skip::to);
+  return skip != skips_.end() && skip->common_until < revision ? &*skip : nullptr;
 }
 
 }  // namespace cairn::kv

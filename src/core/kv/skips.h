@@ -15,7 +15,7 @@ struct Skip {
   Slot slot = 0;
   /// The last revision at which the lost history is known to equal this one. Above it, `recover`
   /// kept blocks that were not known to be decided, and the lost nodes may have decided others.
-  Revision sure = 0;
+  Revision common_until = 0;
   Revision from = 0;  ///< The store went directly from revision `from` to `to`.
   Revision to = 0;
 };
@@ -24,19 +24,19 @@ class Skips {
  public:
   /// Loads the skips from the table, which is not owned. Requires: IsValid(*table).
   explicit Skips(Table* table);
-  [[nodiscard]] static bool IsWhole(const Table& table);
+  [[nodiscard]] static bool IsValid(const Table& table);
 
   void Add(const Skip& skip);
   /// Returns the skip with from < revision < to, or null.
-  [[nodiscard]] const Skip* Over(Revision revision) const;
+  [[nodiscard]] const Skip* FindCovering(Revision revision) const;
   /// Returns the skip with common_until < revision < to, or null. At such a revision, the lost
   /// history may have had other changes.
-  [[nodiscard]] const Skip* Doubting(Revision revision) const;
-  [[nodiscard]] const std::vector<Skip>& all() const { return all_; }
+  [[nodiscard]] const Skip* FindDiverging(Revision revision) const;
+  [[nodiscard]] const std::vector<Skip>& all() const { return skips_; }
 
  private:
   Table* table_;
-  std::vector<Skip> all_;
+  std::vector<Skip> skips_;
 };
 
 }  // namespace cairn::kv

@@ -73,7 +73,7 @@ std::optional<Members> MembersIn(const Table& table) {
     return std::nullopt;
   }
   const std::optional<std::string> members = table.Get(kMembersRow);
-  return members ? DecodeMembers(*members) : VotersOf(*lives);
+  return members ? DecodeMembers(*members) : MembersFromIncarnations(*lives);
 }
 
 Status CheckFormat(const Table& table) {
@@ -86,10 +86,10 @@ Status CheckFormat(const Table& table) {
   if (compacted && !api::DecodeCompaction(*compacted)) {
     return Status::Integrity("the record of the key-value state of its compaction is damaged");
   }
-  if (!Skips::IsWhole(table)) {
+  if (!Skips::IsValid(table)) {
     return Status::Integrity("the record of the key-value state of skipped revisions is damaged");
   }
-  if (!RetentionOf(table)) {
+  if (!LoadRetention(table)) {
     return Status::Integrity("the record of the key-value state of its checkpoints is damaged");
   }
   return MembersIn(table) && (!replaced || DecodeReplaced(*replaced)) &&
@@ -135,7 +135,7 @@ void StateMachine::Load() {
   if (const std::optional<std::string> bytes = table_->Get(kVersionRow)) {
     version_ = Reader(*bytes).U32();
   }
-  retention_ = RetentionOf(*table_).value();
+  retention_ = LoadRetention(*table_).value();
 }
 
 std::vector<Outcome> StateMachine::Apply(const Block& block) {
@@ -203,10 +203,10 @@ std::vector<Outcome> StateMachine::EndBlock(const Block& block) {
 std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::size_t place,
                                                   const Block& block) {
   const Slot slot = block.slot();
-  if (NamesMembers(request)) {
+  if (ChangesMembers(request)) {
     return ApplyMembers(block, place);
   }
-  if (NamesSigners(request)) {
+  if (IsIdentifyRequest(request)) {
     return ApplySigners(request, slot);
   }
   if (request.op == Op::kVersion) {
@@ -215,22 +215,22 @@ std::optional<Outcome> StateMachine::ApplyRequest(const Request& request, std::s
   if (request.op == Op::kSkip) {
     return ApplySkip(request, slot);
   }
-  if (IsOfRetention(request.op)) {
+  if (IsRetentionOp(request.op)) {
     return ApplyRetention(request, block);
   }
-  const api::OperationRow* row = api::FindOperation(request.op);
-  if (row == nullptr || !row->of_clients) {
+  const api::OperationInfo* row = api::FindOperation(request.op);
+  if (row == nullptr || !row->is_client_op) {
     return Outcome{Code::kUsage, slot};
   }
   if (request.client == 0 && request.op == Op::kRevoke) {
     return ApplyLease(request, place, slot);
   }
-  if (VersionNeeded(request) > version_) {
-    effects_.Nothing(place);
+  if (RequiredVersion(request) > version_) {
+    effects_.RecordNoChange(place);
     return Outcome{Code::kUsage, slot, revision_};
   }
   if (std::optional<Outcome> known = sessions_.Begin(request, slot, block.header.time)) {
-    effects_.Nothing(place);
+    effects_.RecordNoChange(place);
     return known;
   }
   const std::optional<Outcome> outcome = ApplyOperation(request, place, slot);
@@ -257,12 +257,12 @@ std::optional<Outcome> StateMachine::ApplyOperation(const Request& request, std:
     return Outcome{Code::kOk, slot, revision_};
   }
   ++counts_.deletes;
-  const std::optional<Age> age = store_.Delete(request.key);
+  const std::optional<KeyAge> age = store_.Delete(request.key);
   if (!age) {
-    effects_.Nothing(place);
+    effects_.RecordNoChange(place);
     return Outcome{Code::kNotFound, slot, revision_};
   }
-  effects_.DeletedItsKey(*age);
+  effects_.RecordSingleDelete(*age);
   return Outcome{Code::kOk, slot, ++revision_};
 }
 
@@ -270,11 +270,11 @@ std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, st
                                                       Slot slot) {
   Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
   if (!transaction.ok()) {
-    effects_.Nothing(place);
+    effects_.RecordNoChange(place);
     return Outcome{Code::kUsage, slot, revision_};
   }
   transaction_ = std::make_unique<TransactionRun>(std::move(transaction).value(),
-                                                  TransactionRun::Setting{&request,
+                                                  TransactionRun::Context{&request,
                                                                           place,
                                                                           {slot, revision_ + 1},
                                                                           compacted_,
@@ -286,12 +286,12 @@ std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, st
   return std::nullopt;
 }
 
-Applied StateMachine::Read(api::Transaction transaction) {
+TransactionOutcome StateMachine::Read(api::Transaction transaction) {
   CAIRN_CHECK(!paused() && api::IsReadOnly(transaction),
               "a read changes nothing, and sees whole blocks");
   const Request request;
   MemoryTable scratch;
-  Effects discarded(&scratch);
+  EffectsRecorder discarded(&scratch);
   KeyBudget unlimited;
   TransactionRun run(std::move(transaction), {&request,
                                               0,
@@ -302,14 +302,14 @@ Applied StateMachine::Read(api::Transaction transaction) {
                                               &store_,
                                               &leases_,
                                               &discarded});
-  return run.Continue(&unlimited).value_or(Applied{.code = Code::kOther});
+  return run.Continue(&unlimited).value_or(TransactionOutcome{.code = Code::kOther});
 }
 
 std::optional<Outcome> StateMachine::ApplyLease(const Request& request, std::size_t place,
                                                 Slot slot) {
   if (request.op == Op::kLease) {
-    effects_.Nothing(place);
-    const bool full = !leases_.HasRoomFor(request.author);
+    effects_.RecordNoChange(place);
+    const bool full = !leases_.CanGrant(request.author);
     const bool granted =
         !full && leases_.Grant(api::DecodeGrant(request.value).value(), slot, request.author);
     return Outcome{granted ? Code::kOk
@@ -318,11 +318,12 @@ std::optional<Outcome> StateMachine::ApplyLease(const Request& request, std::siz
                    slot, revision_};
   }
   const auto [id, granted] = api::DecodeRevoke(request.value).value();
-  if (!leases_.IsFor(request, id) || (granted != 0 && leases_.all().at(id).granted != granted)) {
-    effects_.Nothing(place);
+  if (!leases_.IsUsableBy(request, id) ||
+      (granted != 0 && leases_.all().at(id).grant_slot != granted)) {
+    effects_.RecordNoChange(place);
     return Outcome{Code::kNoLease, slot, revision_};
   }
-  effects_.BeginEndOfLease(place, version_ == kFirstVersion);
+  effects_.BeginRevoke(place, version_ == kFirstVersion);
   ending_ = id;
   return std::nullopt;
 }
@@ -331,17 +332,17 @@ std::optional<Outcome> StateMachine::Continue(const Request& request, Slot slot,
                                               KeyBudget* budget) {
   Code code = Code::kOk;
   if (ending_) {
-    if (!leases_.End(*ending_, &store_, &effects_, budget)) {
+    if (!leases_.Revoke(*ending_, &store_, &effects_, budget)) {
       return std::nullopt;
     }
     ending_.reset();
     if (effects_.EndDelete() > 0) {
       ++revision_;
     } else {
-      effects_.Withdraw();
+      effects_.MarkUnchanged();
     }
   } else {
-    const std::optional<Applied> applied = transaction_->Continue(budget);
+    const std::optional<TransactionOutcome> applied = transaction_->Continue(budget);
     if (!applied) {
       return std::nullopt;
     }
@@ -363,7 +364,7 @@ std::optional<Outcome> StateMachine::Continue(const Request& request, Slot slot,
 }
 
 Outcome StateMachine::ApplyCompaction(const Request& request, std::size_t place, Slot slot) {
-  effects_.Nothing(place);
+  effects_.RecordNoChange(place);
   const Revision first = api::DecodeCompaction(request.value).value();
   if (first <= compacted_ || first > revision_) {
     return {first <= compacted_ ? Code::kCompacted : Code::kFutureRevision, slot, revision_};
@@ -378,7 +379,7 @@ Outcome StateMachine::ApplyMembers(const Block& block, std::size_t place) {
   if (!ApplyToMembers(block, place, &members_).ok()) {
     return {Code::kUsage, slot};
   }
-  if (members_.changed != 0) {
+  if (members_.changed_slot != 0) {
     table_->Put(kMembersRow, EncodeMembers(members_));
   }
   const std::size_t before = replaced_.size();
@@ -409,13 +410,13 @@ Outcome StateMachine::ApplySigners(const Request& request, Slot slot) {
 }
 
 Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
-  const std::optional<ClusterVersion> version = VersionOf(request);
+  const std::optional<ClusterVersion> version = ParseVersionRequest(request);
   if (!version) {
     return {Code::kUsage, slot};
   }
   if (*version > version_) {
     if (version_ < kThirdVersion && *version >= kThirdVersion) {
-      retention_.gate = slot;
+      retention_.enabled_at = slot;
       table_->Put(kRetentionRow, EncodeRetention(retention_));
     }
     version_ = *version;
@@ -426,16 +427,16 @@ Outcome StateMachine::ApplyVersion(const Request& request, Slot slot) {
 
 Outcome StateMachine::ApplySkip(const Request& request, Slot slot) {
   Slot doubted = 0;
-  const std::optional<Revision> to = SkipOf(request, &doubted);
+  const std::optional<Revision> to = ParseSkipRequest(request, &doubted);
   // The effects of the block begin with the new revision, so no request of a client may come first.
-  if (!to || doubted >= slot || version_ < kSecondVersion || !effects_.AreNone(revision_)) {
+  if (!to || doubted >= slot || version_ < kSecondVersion || !effects_.IsEmpty(revision_)) {
     return {Code::kUsage, slot};
   }
   // A replay from a base lacks the effects up to that base, so no base may lie among the doubted blocks.
   // A quorum has applied the agreed checkpoint, which is therefore not in doubt.
   const Slot first = std::max(slot - doubted, retention_.agreed.slot + 1);
   if (retention_.pending.slot >= first) {
-    retention_.Withdraw();
+    retention_.WithdrawPending();
     table_->Put(kRetentionRow, EncodeRetention(retention_));
   }
   const Revision sure = first == slot ? revision_ : Reader(EffectsOf(first)).Varint();
@@ -450,14 +451,14 @@ Outcome StateMachine::ApplyRetention(const Request& request, const Block& block)
   if (version_ < kThirdVersion) {
     return {Code::kUsage, slot};
   }
-  if (const std::optional<RetentionPolicy> policy = RetainOf(request)) {
-    retention_.Retain(*policy);
-  } else if (const std::optional<CheckpointRecord> record = CheckpointOf(request);
+  if (const std::optional<RetentionPolicy> policy = ParseRetainRequest(request)) {
+    retention_.SetPolicy(*policy);
+  } else if (const std::optional<CheckpointRecord> record = ParseCheckpointRequest(request);
              record && block.requests.size() == 1) {
     retention_.pending = {slot, block.hash, block.header.time, revision_, version_};
-    retention_.ordered = record->ordered;
-  } else if (const std::optional<PruneRecord> prune = PruneOf(request);
-             prune && retention_.Agree(*prune, slot)) {
+    retention_.ordered = record->forced;
+  } else if (const std::optional<PruneRecord> prune = ParsePruneRequest(request);
+             prune && retention_.ApplyPrune(*prune, slot)) {
     if (retention_.agreed.revision > compacted_) {
       compacted_ = retention_.agreed.revision;
       table_->Put(kCompactedKey, api::EncodeCompaction(compacted_));
@@ -491,7 +492,7 @@ bool StateMachine::IsFromBeforeARecovery(NodeId node, Incarnation incarnation) c
 }
 
 std::string StateMachine::EffectsOf(Slot slot) const {
-  std::optional<std::string> effects = table_->Get(Effects::RowKey(slot));
+  std::optional<std::string> effects = table_->Get(EffectsRecorder::RowKey(slot));
   CAIRN_CHECK(effects.has_value(), "the effects of every applied block are recorded");
   return *std::move(effects);
 }

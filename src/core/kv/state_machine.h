@@ -20,7 +20,7 @@
 //   "c"                  which incarnation each voter has, from the cluster's own requests (R7)
 //   "d"                  incarnations that were replaced, oldest first: u32 node and u64
 //                        incarnation each, the last kMaxReplaced
-//   "e" slot (8, BE)     the effects of the block (see changes.h), and their pieces (see piece.h)
+//   "e" slot (8, BE)     the effects of the block (see changes.h), and their pieces (see effects_chunk.h)
 //   "f"                  u64 the first revision that can be read, after the first kCompact
 //   "g"                  the revisions that were skipped (see skips.h)
 //   "h"                  u64 the session horizon (see sessions.h)
@@ -93,7 +93,7 @@ class StateMachine {
   /// genesis counts as applied. `table` is not owned and must outlive this object. The simulator sets
   /// a small `piece_keys`, so that a few keys make pieces and sweeps. Equal tables need equal ones.
   StateMachine(Table* table, std::uint64_t max_sessions, Micros session_rest = kSessionRest,
-               std::size_t piece_keys = kPieceKeys);
+               std::size_t piece_keys = kMaxChunkKeys);
 
   /// Applies the block at applied() + 1 and returns an outcome for each of its requests. Requires:
   /// its parent is the block at applied(). Calls the table's EndBlock once, at the end.
@@ -120,7 +120,7 @@ class StateMachine {
   /// See UndoLog::SetLimit.
   void SetUndoLimit(std::size_t bytes) { store_.undo_log().SetLimit(bytes); }
   /// Runs a transaction on the present store, without a block. Requires: api::IsReadOnly, and not paused.
-  [[nodiscard]] Applied Read(api::Transaction transaction);
+  [[nodiscard]] TransactionOutcome Read(api::Transaction transaction);
   [[nodiscard]] const Leases& leases() const { return leases_; }
   /// The store's revision after the block at applied().
   [[nodiscard]] Revision revision() const { return applied_revision_; }
@@ -139,8 +139,8 @@ class StateMachine {
   /// The effects of the block that Apply has just finished.
   [[nodiscard]] std::string_view last_effects() const { return effects_.bytes(); }
   /// Requires: those effects have a piece with this number.
-  [[nodiscard]] std::unique_ptr<const Piece> PieceOf(Slot slot, std::size_t number) const {
-    return std::make_unique<const Piece>(*table_, slot, number);
+  [[nodiscard]] std::unique_ptr<const EffectsChunk> PieceOf(Slot slot, std::size_t number) const {
+    return std::make_unique<const EffectsChunk>(*table_, slot, number);
   }
   [[nodiscard]] const RecentDeletions& deletions() const { return deletions_; }
 
@@ -205,7 +205,7 @@ class StateMachine {
   RecentDeletions deletions_;
   AppliedCounts counts_;
   // Of the present block.
-  Effects effects_;
+  EffectsRecorder effects_;
   std::vector<Outcome> outcomes_;
   BlockPtr paused_;
   std::unique_ptr<TransactionRun> transaction_;  // the one that has begun

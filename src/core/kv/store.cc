@@ -9,22 +9,22 @@ namespace cairn::kv {
 namespace {
 
 /// A scan records a gap after it has stepped over this many tombstones.
-constexpr std::size_t kErasedOfAGap = 1024;
+constexpr std::size_t kMinErasedPerGap = 1024;
 /// A read probes for gaps with a few short scans, each limited to a few tombstones.
-constexpr std::size_t kGapProbes = 8;
-constexpr std::size_t kErasedOfAProbe = 64;
+constexpr std::size_t kMaxGapProbes = 8;
+constexpr std::size_t kMaxErasedPerProbe = 64;
 /// A delete scans up to this many keys or tombstones, and then erases the keys that it found.
-constexpr std::size_t kDeletedAtATime = 2048;
+constexpr std::size_t kDeleteBatchSize = 2048;
 /// A point lookup in a table's files costs as much as scanning this many entries.
-constexpr std::size_t kEntriesOfALookUp = 8;
+constexpr std::size_t kLookupCost = 8;
 
-std::string Prefixed(std::string_view key) { return kEntryPrefix + std::string(key); }
+std::string EntryRowKey(std::string_view key) { return kEntryPrefix + std::string(key); }
 
-std::string EndOf(std::string_view to) {
-  return to.empty() ? std::string(1, kEntryPrefix + 1) : Prefixed(to);
+std::string EntryRowLimit(std::string_view to) {
+  return to.empty() ? std::string(1, kEntryPrefix + 1) : EntryRowKey(to);
 }
 
-Entry EntryOf(const EntryView& entry, bool with_value) {
+Entry DecodeEntry(const EntryView& entry, bool with_value) {
   std::string_view value;
   const RecordHead head = DecodeRecord(entry.record, &value);
   return {.key = std::string(entry.key),
@@ -39,13 +39,13 @@ Entry EntryOf(const EntryView& entry, bool with_value) {
 }  // namespace
 
 Entry EntryView::Copy() const {
-  return IsSeparate(record) ? EntryOf({key, table->LoadRecord(Prefixed(key), record)}, true)
-                            : EntryOf(*this, true);
+  return IsSeparate(record) ? DecodeEntry({key, table->LoadRecord(EntryRowKey(key), record)}, true)
+                            : DecodeEntry(*this, true);
 }
 
-Entry EntryView::WithoutValue() const { return EntryOf(*this, false); }
+Entry EntryView::WithoutValue() const { return DecodeEntry(*this, false); }
 
-Entry EntryBefore(const UndoLog::Undo& change) {
+Entry PreviousEntry(const UndoLog::Undo& change) {
   return change.record ? EntryView{std::string_view(change.key).substr(1), *change.record}.Copy()
                        : Entry{};
 }
@@ -57,37 +57,37 @@ void ScanEntries(const TableView& table, std::string_view from, std::string_view
 
 std::string ScanSomeEntries(const TableView& table, std::string_view from, std::string_view to,
                             const std::function<bool(const EntryView&)>& visit,
-                            TableView::Some how) {
-  how.skips_large_values = true;
-  const auto see = [&](std::string_view key, std::string_view record) {
+                            TableView::Some options) {
+  options.skips_large_values = true;
+  const auto on_entry = [&](std::string_view key, std::string_view record) {
     return visit({key.substr(1), record, &table});
   };
-  const std::string rest = table.ScanSome(Prefixed(from), EndOf(to), see, how);
+  const std::string rest = table.ScanSome(EntryRowKey(from), EntryRowLimit(to), on_entry, options);
   return rest.empty() ? rest : rest.substr(1);
 }
 
-void ScanEntriesOfKeys(const TableView& table, const std::vector<std::string>& keys,
-                       const std::function<bool(const EntryView&)>& visit) {
+void ScanEntriesForKeys(const TableView& table, const std::vector<std::string>& keys,
+                        const std::function<bool(const EntryView&)>& visit) {
   std::size_t next = 0;
   std::size_t seen = 0;
-  bool goes_on = true;
-  const auto see = [&](const EntryView& entry) {
+  bool keep_going = true;
+  const auto on_entry = [&](const EntryView& entry) {
     while (keys[next] < entry.key) {
       ++next;
     }
     if (keys[next] == entry.key) {
       ++next;
-      goes_on = visit(entry);
+      keep_going = visit(entry);
     }
-    return goes_on && next < keys.size() && ++seen <= (next + 1) * kEntriesOfALookUp;
+    return keep_going && next < keys.size() && ++seen <= (next + 1) * kLookupCost;
   };
   if (keys.size() > 1) {
-    (void)ScanSomeEntries(table, keys.front(), api::KeyAfter(keys.back()), see,
-                          {.most_erased = keys.size() * kEntriesOfALookUp});
+    (void)ScanSomeEntries(table, keys.front(), api::KeyAfter(keys.back()), on_entry,
+                          {.most_erased = keys.size() * kLookupCost});
   }
-  for (; goes_on && next < keys.size(); ++next) {
+  for (; keep_going && next < keys.size(); ++next) {
     ScanEntries(table, keys[next], api::KeyAfter(keys[next]),
-                [&](const EntryView& entry) { return goes_on = visit(entry); });
+                [&](const EntryView& entry) { return keep_going = visit(entry); });
   }
 }
 
@@ -97,15 +97,16 @@ std::string_view Store::TableKey(std::string_view key) {
   return key_;
 }
 
-void Store::Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at) {
+void Store::Put(std::string_view key, std::string_view value, std::uint64_t lease,
+                const ChangeStamp& stamp) {
   gaps_.Fill(key);
   const std::string_view row = TableKey(key);
-  undo_log_.Note(*table_, row, /*is_put=*/true);
+  undo_log_.Record(*table_, row, /*is_put=*/true);
   table_->Merge(row,
-                {.continues = true,
-                 .slot = at.slot,
-                 .revision = at.revision,
-                 .created = at.revision,
+                {.is_delta = true,
+                 .slot = stamp.slot,
+                 .revision = stamp.revision,
+                 .created = stamp.revision,
                  .version = 1,
                  .lease = lease},
                 value);
@@ -113,17 +114,17 @@ void Store::Put(std::string_view key, std::string_view value, std::uint64_t leas
 
 void Store::Erase(std::string_view key) {
   const std::string_view row = TableKey(key);
-  undo_log_.Note(*table_, row, /*is_put=*/false);
+  undo_log_.Record(*table_, row, /*is_put=*/false);
   table_->Erase(row);
 }
 
-std::optional<Age> Store::Delete(std::string_view key) {
+std::optional<KeyAge> Store::Delete(std::string_view key) {
   const std::optional<RecordHead> head = GetHead(key);
   if (!head) {
     return std::nullopt;
   }
   Erase(key);
-  return Age{head->created, head->version};
+  return KeyAge{head->created, head->version};
 }
 
 bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
@@ -142,8 +143,8 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
     }
     std::vector<std::string> admitted;
     std::optional<std::string> rest;
-    const auto see = [&](const EntryView& entry) {
-      if (budget->IsSpent() || admitted.size() == kDeletedAtATime) {
+    const auto on_entry = [&](const EntryView& entry) {
+      if (budget->IsSpent() || admitted.size() == kDeleteBatchSize) {
         rest = entry.key;
         return false;
       }
@@ -152,13 +153,13 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
         return false;
       }
       admitted.emplace_back(entry.key);
-      undo_log_.NoteScanned(*table_, TableKey(entry.key), entry.record);
+      undo_log_.RecordScanned(*table_, TableKey(entry.key), entry.record);
       return true;
     };
-    if (auto gave_up =
-            ScanBetweenGaps(keys->from, *keys->to, see, kDeletedAtATime / kErasedOfAGap)) {
-      budget->Spend(kDeletedAtATime);
-      rest = std::move(gave_up);
+    if (auto stopped_at =
+            ScanBetweenGaps(keys->from, *keys->to, on_entry, kDeleteBatchSize / kMinErasedPerGap)) {
+      budget->Spend(kDeleteBatchSize);
+      rest = std::move(stopped_at);
     }
     for (const std::string& key : admitted) {
       table_->Erase(TableKey(key));
@@ -175,10 +176,10 @@ std::vector<std::optional<RecordHead>> Store::GetHeads(const std::vector<std::st
                                                        KeyBudget* budget) const {
   std::vector<std::optional<RecordHead>> heads(keys.size());
   std::size_t known = 0;
-  if (keys.size() > kEntriesOfALookUp) {
+  if (keys.size() > kLookupCost) {
     std::size_t seen = 0;
     bool is_dense = true;
-    const auto see = [&](const EntryView& entry) {
+    const auto on_entry = [&](const EntryView& entry) {
       budget->SpendEntry(RecordSize(entry.record));
       while (keys[known] < entry.key) {
         ++known;
@@ -186,26 +187,26 @@ std::vector<std::optional<RecordHead>> Store::GetHeads(const std::vector<std::st
       if (keys[known] == entry.key) {
         heads[known++] = entry.Head();
       }
-      return is_dense = ++seen <= (known + 1) * kEntriesOfALookUp;
+      return is_dense = ++seen <= (known + 1) * kLookupCost;
     };
-    if (!ScanBetweenGaps(keys.front(), api::KeyAfter(keys.back()), see, 1) && is_dense) {
+    if (!ScanBetweenGaps(keys.front(), api::KeyAfter(keys.back()), on_entry, 1) && is_dense) {
       return heads;
     }
   }
   for (; known < keys.size(); ++known) {
-    budget->Spend(kEntriesOfALookUp);
+    budget->Spend(kLookupCost);
     heads[known] = GetHead(keys[known]);
   }
   return heads;
 }
 
 std::optional<Entry> Store::Get(std::string_view key) const {
-  const std::optional<std::string> record = table_->Get(Prefixed(key));
+  const std::optional<std::string> record = table_->Get(EntryRowKey(key));
   return record ? std::optional<Entry>(EntryView{key, *record}.Copy()) : std::nullopt;
 }
 
 std::optional<RecordHead> Store::GetHead(std::string_view key) const {
-  const std::optional<std::string> record = table_->GetHead(Prefixed(key));
+  const std::optional<std::string> record = table_->GetHead(EntryRowKey(key));
   std::string_view value;
   return record ? std::optional(DecodeRecord(*record, &value)) : std::nullopt;
 }
@@ -213,7 +214,7 @@ std::optional<RecordHead> Store::GetHead(std::string_view key) const {
 void Store::ScanViews(const api::KeySpan& keys,
                       const std::function<bool(const EntryView&)>& visit) const {
   if (!keys.to) {
-    if (const std::optional<std::string> record = table_->GetHead(Prefixed(keys.from))) {
+    if (const std::optional<std::string> record = table_->GetHead(EntryRowKey(keys.from))) {
       visit({keys.from, *record, table_});
     }
   } else if (keys.to->empty() || keys.from < *keys.to) {
@@ -221,26 +222,26 @@ void Store::ScanViews(const api::KeySpan& keys,
   }
 }
 
-std::size_t Store::FillValues(const std::vector<std::size_t>& places, std::size_t most_bytes,
+std::size_t Store::FillValues(const std::vector<std::size_t>& indexes, std::size_t max_bytes,
                               std::vector<Entry>* entries) const {
   std::vector<Entry>& all = *entries;
-  if (places.empty()) {
+  if (indexes.empty()) {
     return all.size();
   }
-  auto place = places.begin();
+  auto index = indexes.begin();
   std::size_t bytes = 0;
-  ScanViews({all[*place].key, api::KeyAfter(all[places.back()].key)},
+  ScanViews({all[*index].key, api::KeyAfter(all[indexes.back()].key)},
             [&](const EntryView& present) {
               bytes += present.bytes();  // Unwanted entries may have been read, too.
-              if (present.key == all[*place].key) {
-                all[*place++].value = present.Copy().value;
+              if (present.key == all[*index].key) {
+                all[*index++].value = present.Copy().value;
               }
-              return place != places.end() && bytes < most_bytes;
+              return index != indexes.end() && bytes < max_bytes;
             });
-  CAIRN_CHECK(place != places.begin(), "the state has the newest version of a key");
-  const std::size_t known = place == places.end() ? all.size() : *place;
+  CAIRN_CHECK(index != indexes.begin(), "the state has the newest version of a key");
+  const std::size_t known = index == indexes.end() ? all.size() : *index;
   std::size_t fitting = 0;
-  for (bytes = 0; fitting < known && bytes < most_bytes; ++fitting) {
+  for (bytes = 0; fitting < known && bytes < max_bytes; ++fitting) {
     bytes += all[fitting].key.size() + all[fitting].value.size();
   }
   return fitting;
@@ -248,73 +249,73 @@ std::size_t Store::FillValues(const std::vector<std::size_t>& places, std::size_
 
 std::string Store::ScanSome(std::string_view from, std::string_view to,
                             const std::function<bool(const EntryView&)>& visit,
-                            TableView::Some how) const {
-  bool goes_on = true;
+                            TableView::Some options) const {
+  bool keep_going = true;
   std::optional<std::string> first;  // The current scan has found no entry before this key.
-  const auto see = [&](const EntryView& entry) {
+  const auto on_entry = [&](const EntryView& entry) {
     if (!first) {
       first = entry.key;
     }
-    return goes_on = visit(entry);
+    return keep_going = visit(entry);
   };
-  const TableView::Take take = how.take;
+  const TableView::Take take = options.take;
   if (take) {  // A tally does not include its first key.
-    how.take = [&](const Tally& tally) { return first && take(tally); };
+    options.take = [&](const Tally& tally) { return first && take(tally); };
   }
-  const std::size_t most = how.most_erased;
-  std::size_t probes = std::min(kGapProbes, most / (2 * kErasedOfAProbe));
+  const std::size_t max_erased = options.most_erased;
+  std::size_t probes = std::min(kMaxGapProbes, max_erased / (2 * kMaxErasedPerProbe));
   for (std::string at(from);; first.reset()) {
-    const Gaps::Stretch stretch = gaps_.From(at);
-    if (!to.empty() && stretch.from >= to) {
+    const Gaps::Span span = gaps_.NextSpan(at);
+    if (!to.empty() && span.from >= to) {
       return {};
     }
-    const bool last = probes == 0 || stretch.to.empty() || (!to.empty() && to <= stretch.to);
-    const std::string_view end = last ? to : stretch.to;
-    how.most_erased = probes == 0 ? most : kErasedOfAProbe;
-    std::string rest = ScanSomeEntries(*table_, stretch.from, end, see, how);
+    const bool last = probes == 0 || span.to.empty() || (!to.empty() && to <= span.to);
+    const std::string_view end = last ? to : span.to;
+    options.most_erased = probes == 0 ? max_erased : kMaxErasedPerProbe;
+    std::string rest = ScanSomeEntries(*table_, span.from, end, on_entry, options);
     const std::string next(rest.empty() ? end : rest);
     const bool found_gap = !first && !rest.empty();
-    if ((found_gap || stretch.from != at) && stretch.from < first.value_or(next)) {
-      gaps_.Add(stretch.from, first.value_or(next));
+    if ((found_gap || span.from != at) && span.from < first.value_or(next)) {
+      gaps_.Add(span.from, first.value_or(next));
     }
-    if (probes == 0 || !goes_on || (last && rest.empty())) {
+    if (probes == 0 || !keep_going || (last && rest.empty())) {
       return rest;
     }
     // After a new gap, one long scan skips that gap and extends it.
     probes = found_gap ? 0 : probes - 1;
-    at = found_gap ? stretch.from : next;
+    at = found_gap ? span.from : next;
   }
 }
 
-bool Store::PassErased(std::string_view from, std::string_view to, std::size_t most) const {
+bool Store::SkipErased(std::string_view from, std::string_view to, std::size_t max_erased) const {
   return !ScanBetweenGaps(
-      from, to, [](const EntryView&) { return false; }, 1 + most / kErasedOfAGap);
+      from, to, [](const EntryView&) { return false; }, 1 + max_erased / kMinErasedPerGap);
 }
 
 std::optional<std::string> Store::ScanBetweenGaps(
     std::string_view from, std::string_view to, const std::function<bool(const EntryView&)>& visit,
-    std::size_t most_scans) const {
-  bool goes_on = true;
+    std::size_t max_scans) const {
+  bool keep_going = true;
   std::string at(from);
   std::string empty_from;  // no entry was seen from here on
-  const auto see = [&](const EntryView& entry) {
+  const auto on_entry = [&](const EntryView& entry) {
     empty_from.assign(entry.key).push_back('\0');
-    goes_on = visit(entry);
-    return goes_on;
+    keep_going = visit(entry);
+    return keep_going;
   };
-  for (; most_scans > 0; --most_scans) {
-    const Gaps::Stretch stretch = gaps_.From(at);
-    if (!to.empty() && stretch.from >= to) {
+  for (; max_scans > 0; --max_scans) {
+    const Gaps::Span span = gaps_.NextSpan(at);
+    if (!to.empty() && span.from >= to) {
       return std::nullopt;
     }
-    const bool last = stretch.to.empty() || (!to.empty() && to <= stretch.to);
-    empty_from = stretch.from;
-    const std::string rest = ScanSomeEntries(*table_, stretch.from, last ? to : stretch.to, see,
-                                             {.most_erased = kErasedOfAGap});
-    if (!goes_on || (last && rest.empty())) {
+    const bool last = span.to.empty() || (!to.empty() && to <= span.to);
+    empty_from = span.from;
+    const std::string rest = ScanSomeEntries(*table_, span.from, last ? to : span.to, on_entry,
+                                             {.most_erased = kMinErasedPerGap});
+    if (!keep_going || (last && rest.empty())) {
       return std::nullopt;
     }
-    at = rest.empty() ? stretch.to : std::max(rest, empty_from);
+    at = rest.empty() ? span.to : std::max(rest, empty_from);
     if (empty_from < at) {
       gaps_.Add(empty_from, at);
     }
@@ -322,10 +323,12 @@ std::optional<std::string> Store::ScanBetweenGaps(
   return at;
 }
 
-std::size_t Store::SizeOf(std::string_view key) const { return table_->SizeOf(Prefixed(key)); }
+std::size_t Store::ApproximateSize(std::string_view key) const {
+  return table_->SizeOf(EntryRowKey(key));
+}
 
 std::optional<Entry> Store::GetLatest(std::string_view key) const {
-  const std::optional<std::string> record = table_->GetLatest(Prefixed(key));
+  const std::optional<std::string> record = table_->GetLatest(EntryRowKey(key));
   if (!record) {
     return std::nullopt;
   }

@@ -38,7 +38,7 @@ struct EntryView {
   [[nodiscard]] std::size_t bytes() const { return key.size() + RecordSize(record); }
 };
 /// Returns the entry that the change replaced, or an empty entry if the change created its key.
-[[nodiscard]] Entry EntryBefore(const UndoLog::Undo& change);
+[[nodiscard]] Entry PreviousEntry(const UndoLog::Undo& change);
 /// Visits the entries in [from, to) in order, until `visit` returns false. `visit` must not change
 /// the table.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
@@ -48,12 +48,12 @@ void ScanEntries(const TableView& table, std::string_view from, std::string_view
 [[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
                                           std::string_view to,
                                           const std::function<bool(const EntryView& entry)>& visit,
-                                          TableView::Some how);
+                                          TableView::Some options);
 
 /// Works like ScanEntries, but visits only `keys`, which must be in ascending order. Uses a single
 /// scan as long as the keys are close together.
-void ScanEntriesOfKeys(const TableView& table, const std::vector<std::string>& keys,
-                       const std::function<bool(const EntryView& entry)>& visit);
+void ScanEntriesForKeys(const TableView& table, const std::vector<std::string>& keys,
+                        const std::function<bool(const EntryView& entry)>& visit);
 
 class Store {
  public:
@@ -61,14 +61,15 @@ class Store {
   explicit Store(Table* table) : table_(table) {}
 
   /// The slot of a change's block, and the revision that the change creates.
-  struct At {
+  struct ChangeStamp {
     Slot slot = 0;
     Revision revision = 0;
   };
 
-  void Put(std::string_view key, std::string_view value, std::uint64_t lease, const At& at);
+  void Put(std::string_view key, std::string_view value, std::uint64_t lease,
+           const ChangeStamp& stamp);
   /// Deletes the key and returns its age, or nullopt if the key does not exist.
-  std::optional<Age> Delete(std::string_view key);
+  std::optional<KeyAge> Delete(std::string_view key);
   /// Deletes the key without reading its entry.
   void Erase(std::string_view key);
   /// Deletes the entries of `keys` in order, until `admit` rejects one. Returns false if it paused
@@ -84,7 +85,7 @@ class Store {
   [[nodiscard]] std::vector<std::optional<RecordHead>> GetHeads(
       const std::vector<std::string>& keys, KeyBudget* budget) const;
   /// Returns the approximate size of the value without reading it, or 0 if the key does not exist.
-  [[nodiscard]] std::size_t SizeOf(std::string_view key) const;
+  [[nodiscard]] std::size_t ApproximateSize(std::string_view key) const;
   /// Works like Get, but leaves `created` and `version` 0, because they may need a disk read.
   [[nodiscard]] std::optional<Entry> GetLatest(std::string_view key) const;
   [[nodiscard]] const Table& table() const { return *table_; }
@@ -103,14 +104,15 @@ class Store {
   /// repeated reads of a queue or a lock step over each tombstone about once.
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to,
                                      const std::function<bool(const EntryView& entry)>& visit,
-                                     TableView::Some how) const;
+                                     TableView::Some options) const;
   /// Fills in the current values of the entries at `indexes`, whose keys must exist and ascend.
   /// Returns how many leading entries fit into about `max_bytes`; later entries may lack values.
-  [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& places,
-                                       std::size_t most_bytes, std::vector<Entry>* entries) const;
+  [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& indexes,
+                                       std::size_t max_bytes, std::vector<Entry>* entries) const;
   /// Steps over about `max_erased` tombstones before the first entry of the range, and caches them
   /// as gaps for ScanViews. Returns false if more remain.
-  [[nodiscard]] bool PassErased(std::string_view from, std::string_view to, std::size_t most) const;
+  [[nodiscard]] bool SkipErased(std::string_view from, std::string_view to,
+                                std::size_t max_erased) const;
 
  private:
   std::string_view TableKey(std::string_view key);
@@ -118,7 +120,7 @@ class Store {
   std::optional<std::string> ScanBetweenGaps(
       std::string_view from, std::string_view to,
       const std::function<bool(const EntryView& entry)>& visit,
-      std::size_t most_scans = ~std::size_t{0}) const;
+      std::size_t max_scans = ~std::size_t{0}) const;
 
   Table* table_;
   mutable Gaps gaps_;

@@ -17,9 +17,9 @@ void MemoryTable::Merge(std::string_view key, const RecordHead& head, std::strin
   EncodeRecord(head, value, &record);
   const auto entry = entries_.find(key);
   if (entry == entries_.end()) {
-    entries_.emplace(key, MergedRecord({}, record).Text());
+    entries_.emplace(key, MergedRecord({}, record).ToString());
   } else {
-    entry->second = MergedRecord(entry->second, record).Text();
+    entry->second = MergedRecord(entry->second, record).ToString();
   }
 }
 

@@ -12,7 +12,7 @@ namespace cairn::kv {
 /// The format of the table, and the first byte of kPositionRow.
 inline constexpr std::uint8_t kTableVersion = 4;
 /// Written by older releases. It differs only in that records may be placed (record.h).
-inline constexpr std::uint8_t kTableVersionWithPlaces = 5;
+inline constexpr std::uint8_t kTableVersionWithPlacedValues = 5;
 /// This format differs from kTableVersion only in that records may be separate (record.h).
 inline constexpr std::uint8_t kTableVersionWithSeparateValues = 6;
 
@@ -23,8 +23,8 @@ inline constexpr std::uint8_t kTableVersionWithSeparateValues = 6;
 /// The smallest key of the table.
 inline constexpr std::string_view kPositionRow = "a";
 /// The key range of all effects (changes.h) and their chunks. The end is exclusive.
-inline constexpr std::string_view kEffectRows = "e";
-inline constexpr std::string_view kBehindEffectRows = "f";
+inline constexpr std::string_view kEffectRowsBegin = "e";
+inline constexpr std::string_view kEffectRowsEnd = "f";
 inline constexpr std::string_view kSignersRow = "i";
 inline constexpr std::string_view kMembersRow = "n";
 inline constexpr std::string_view kVersionRow = "v";

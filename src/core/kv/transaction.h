@@ -15,7 +15,7 @@
 
 namespace cairn::kv {
 
-struct Applied {
+struct TransactionOutcome {
   /// kOk, or kConditionFailed if `otherwise` ran. With these other codes, nothing was applied:
   ///  - kTooLarge: the checks exceed a TxnBudget, or a limit of cluster version 1 is exceeded.
   ///  - kNoLease: a put names a lease that does not exist for the author.
@@ -31,30 +31,30 @@ struct Applied {
 class TransactionRun {
  public:
   /// The pointers are not owned and must outlive the run.
-  struct Setting {
+  struct Context {
     const Request* request = nullptr;  ///< The request that holds the transaction.
-    std::size_t place = 0;             ///< In the block.
-    Store::At at = {};                 ///< Changes get this revision and slot.
+    std::size_t request_index = 0;     ///< In the block.
+    Store::ChangeStamp stamp = {};     ///< Changes get this revision and slot.
     Revision compacted = 0;            ///< The first revision that can be read.
     bool is_first_version = false;     ///< The rules of cluster version 1 apply.
     const Skips* skips = nullptr;
     Store* store = nullptr;
     Leases* leases = nullptr;
-    Effects* effects = nullptr;
+    EffectsRecorder* effects = nullptr;
   };
 
-  TransactionRun(api::Transaction transaction, const Setting& setting);
+  TransactionRun(api::Transaction transaction, const Context& context);
   ~TransactionRun();
   TransactionRun(const TransactionRun&) = delete;
   TransactionRun& operator=(const TransactionRun&) = delete;
 
   /// Starts or resumes the transaction. Returns nullopt if it paused because the budget is spent;
   /// nothing else may then change the store before the next call.
-  [[nodiscard]] std::optional<Applied> Continue(KeyBudget* budget);
+  [[nodiscard]] std::optional<TransactionOutcome> Continue(KeyBudget* budget);
 
  private:
-  class Run;
-  std::unique_ptr<Run> run_;
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace cairn::kv

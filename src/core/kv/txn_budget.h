@@ -15,7 +15,7 @@ struct TxnBudget {
 
   /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded,
   /// because nodes differ in where they store them (R11).
-  bool Take(const EntryView& entry) {
+  bool Charge(const EntryView& entry) {
     bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
     return --keys >= 0 && bytes >= 0;
   }
@@ -23,15 +23,15 @@ struct TxnBudget {
   /// Visits the entries until `visit` returns false. Returns false if the budget ran out first.
   bool Visit(const Store& store, const api::KeySpan& span,
              const std::function<bool(const EntryView&)>& visit) {
-    bool within = true;
+    bool in_budget = true;
     store.ScanViews(span, [&](const EntryView& entry) {
-      within = Take(entry);
-      return within && visit(entry);
+      in_budget = Charge(entry);
+      return in_budget && visit(entry);
     });
-    return within;
+    return in_budget;
   }
 };
 
-inline constexpr TxnBudget kNoLimit = {INT64_MAX, INT64_MAX};
+inline constexpr TxnBudget kUnlimitedTxnBudget = {INT64_MAX, INT64_MAX};
 
 }  // namespace cairn::kv

@@ -6,23 +6,23 @@ namespace cairn::kv {
 namespace {
 
 /// ChangedSince may iterate over the whole log in one turn.
-constexpr std::size_t kMostUndos = 16'384;
+constexpr std::size_t kMaxUndos = 16'384;
 /// A revision that needs more table reads than this invalidates the log.
-constexpr std::size_t kMostReadsOfARevision = 512;
-constexpr std::size_t kUndosFreedAtATime = 256;
+constexpr std::size_t kMaxReadsPerRevision = 512;
+constexpr std::size_t kMaxUndosFreedPerCall = 256;
 
 /// A large record counts several times its size, because writes of large values already take a node
 /// close to its memory limit.
-std::size_t WeightOf(const UndoLog::Undo& undo) {
+std::size_t UndoCharge(const UndoLog::Undo& undo) {
   constexpr std::size_t kLargeRecord = std::size_t{64} << 10;
   return undo.bytes() * (undo.bytes() > kLargeRecord ? 8 : 1);
 }
 
-Revision RevisionOfUndo(const std::shared_ptr<const UndoLog::Undo>& undo) { return undo->revision; }
+Revision UndoRevision(const std::shared_ptr<const UndoLog::Undo>& undo) { return undo->revision; }
 
 }  // namespace
 
-Age UndoLog::Undo::AgeAfterPut() const {
+KeyAge UndoLog::Undo::AgeAfterPut() const {
   if (!record) {
     return {revision, 1};
   }
@@ -33,7 +33,7 @@ Age UndoLog::Undo::AgeAfterPut() const {
 
 void UndoLog::SetLimit(std::size_t bytes) {
   limit_ = bytes;
-  for (std::size_t left = kUndosFreedAtATime; left > 0 && bytes_ > limit_; --left) {
+  for (std::size_t left = kMaxUndosFreedPerCall; left > 0 && bytes_ > limit_; --left) {
     DropOldest();
   }
 }
@@ -47,13 +47,13 @@ void UndoLog::BeginRevision(Revision revision) {
   }
 }
 
-void UndoLog::Note(const Table& table, std::string_view key, bool is_put) {
+void UndoLog::Record(const Table& table, std::string_view key, bool is_put) {
   if (Admit(/*needs_read=*/true)) {
     Add({revision_, is_put, std::string(key), table.Get(key)});
   }
 }
 
-void UndoLog::NoteScanned(const Table& table, std::string_view key, std::string_view record) {
+void UndoLog::RecordScanned(const Table& table, std::string_view key, std::string_view record) {
   if (Admit(/*needs_read=*/false)) {
     Add({revision_, false, std::string(key),
          IsSeparate(record) ? table.LoadRecord(key, record) : std::string(record)});
@@ -62,7 +62,7 @@ void UndoLog::NoteScanned(const Table& table, std::string_view key, std::string_
 
 bool UndoLog::Admit(bool needs_read) {
   reads_ += needs_read ? 1 : 0;
-  if (limit_ == 0 || reads_ > kMostReadsOfARevision) {
+  if (limit_ == 0 || reads_ > kMaxReadsPerRevision) {
     floor_ = revision_;  // The older entries are freed by later calls.
   }
   return floor_ != revision_;
@@ -70,15 +70,15 @@ bool UndoLog::Admit(bool needs_read) {
 
 void UndoLog::Add(Undo undo) {
   log_.push_back(std::make_shared<const Undo>(std::move(undo)));
-  bytes_ += WeightOf(*log_.back());
-  while (bytes_ > limit_ || log_.size() > kMostUndos) {
+  bytes_ += UndoCharge(*log_.back());
+  while (bytes_ > limit_ || log_.size() > kMaxUndos) {
     DropOldest();
   }
 }
 
 void UndoLog::DropOldest() {
   floor_ = std::max(floor_, log_.front()->revision);
-  bytes_ -= WeightOf(*log_.front());
+  bytes_ -= UndoCharge(*log_.front());
   log_.pop_front();
 }
 
@@ -87,9 +87,9 @@ const UndoLog::Undo* UndoLog::Find(Revision revision, std::string_view key, bool
   if (revision <= floor_) {
     return nullptr;
   }
-  const auto first = std::ranges::lower_bound(log_, revision, {}, RevisionOfUndo);
-  const auto end = std::ranges::upper_bound(first, log_.end(), revision, {}, RevisionOfUndo);
-  if (std::cmp_greater(end - first, kMostReadsOfARevision)) {
+  const auto first = std::ranges::lower_bound(log_, revision, {}, UndoRevision);
+  const auto end = std::ranges::upper_bound(first, log_.end(), revision, {}, UndoRevision);
+  if (std::cmp_greater(end - first, kMaxReadsPerRevision)) {
     return nullptr;  // A search for each of its keys would take quadratic time.
   }
   for (auto undo = first; undo != end; ++undo) {
@@ -101,13 +101,13 @@ const UndoLog::Undo* UndoLog::Find(Revision revision, std::string_view key, bool
   return found;
 }
 
-std::optional<UndoLog::Changed> UndoLog::ChangedSince(Revision revision,
+std::optional<UndoLog::UndoMap> UndoLog::ChangedSince(Revision revision,
                                                       std::optional<std::string_view> key) const {
   if (revision_ == 0 || revision < floor_) {
     return std::nullopt;
   }
-  Changed changed;
-  for (auto undo = std::ranges::upper_bound(log_, revision, {}, RevisionOfUndo); undo != log_.end();
+  UndoMap changed;
+  for (auto undo = std::ranges::upper_bound(log_, revision, {}, UndoRevision); undo != log_.end();
        ++undo) {
     if (!key || (*undo)->key == *key) {
       changed.try_emplace((*undo)->key, *undo);
@@ -117,34 +117,34 @@ std::optional<UndoLog::Changed> UndoLog::ChangedSince(Revision revision,
 }
 
 std::string RewoundTable::ScanSome(std::string_view from, std::string_view to, const Visit& visit,
-                                   const Some& how) const {
+                                   const Some& options) const {
   auto next = changed_.lower_bound(from);
-  bool goes_on = true;
+  bool keep_going = true;
   const auto visit_next = [&] {
     const UndoLog::Undo& undo = *next++->second;
-    goes_on = !undo.record || visit(undo.key, *undo.record);
+    keep_going = !undo.record || visit(undo.key, *undo.record);
   };
   // Visits the keys before `end` that have since been deleted. An empty `end` means no bound.
   const auto visit_before = [&](std::string_view end) {
-    while (goes_on && next != changed_.end() && (end.empty() || next->first < end)) {
+    while (keep_going && next != changed_.end() && (end.empty() || next->first < end)) {
       visit_next();
     }
   };
   const auto merge = [&](std::string_view key, std::string_view record) {
     visit_before(key);
-    if (goes_on && next != changed_.end() && next->first == key) {
+    if (keep_going && next != changed_.end() && next->first == key) {
       visit_next();
-    } else if (goes_on) {
-      goes_on = visit(key, record);
+    } else if (keep_going) {
+      keep_going = visit(key, record);
     }
-    return goes_on;
+    return keep_going;
   };
   // Tallies describe the current state, so they are not offered.
   std::string rest = present_->ScanSome(
       from, to, merge,
-      {.most_erased = how.most_erased, .skips_large_values = how.skips_large_values});
+      {.most_erased = options.most_erased, .skips_large_values = options.skips_large_values});
   visit_before(rest.empty() ? to : rest);
-  return goes_on ? rest : std::string();
+  return keep_going ? rest : std::string();
 }
 
 }  // namespace cairn::kv

@@ -27,13 +27,13 @@ class UndoLog {
     std::optional<std::string> record;  ///< The record before the change; nullopt for a new key.
 
     /// Requires: is_put.
-    [[nodiscard]] Age AgeAfterPut() const;
+    [[nodiscard]] KeyAge AgeAfterPut() const;
     [[nodiscard]] std::size_t bytes() const {
       return sizeof(Undo) + key.size() + (record ? record->size() : 0);
     }
   };
   /// Maps each key that changed after some revision to its first change after that revision.
-  using Changed = std::map<std::string_view, std::shared_ptr<const Undo>>;
+  using UndoMap = std::map<std::string_view, std::shared_ptr<const Undo>>;
 
   /// Sets the capacity in bytes. With 0, the default, the log is off and costs nothing. One call
   /// frees only a few hundred entries, so repeat the call after lowering the limit.
@@ -41,16 +41,16 @@ class UndoLog {
   /// Sets the revision of the changes that follow.
   void BeginRevision(Revision revision);
   /// Logs the key's current record. Call it before the key is put or erased.
-  void Note(const Table& table, std::string_view key, bool is_put);
+  void Record(const Table& table, std::string_view key, bool is_put);
   /// Works like Record for a key that will be erased. Call it during the scan that found `record`.
-  void NoteScanned(const Table& table, std::string_view key, std::string_view record);
+  void RecordScanned(const Table& table, std::string_view key, std::string_view record);
 
   /// Returns the put or the delete of the key at `revision`. Returns null if the log has none or
   /// several, or if the revision has too many changes to search.
   [[nodiscard]] const Undo* Find(Revision revision, std::string_view key, bool is_put) const;
   /// Returns the changes after `revision`, of `key` if given and otherwise of all keys. Returns
   /// nullopt if the log does not reach back that far.
-  [[nodiscard]] std::optional<Changed> ChangedSince(Revision revision,
+  [[nodiscard]] std::optional<UndoMap> ChangedSince(Revision revision,
                                                     std::optional<std::string_view> key = {}) const;
 
  private:
@@ -71,14 +71,14 @@ class UndoLog {
 class RewoundTable final : public TableView {
  public:
   /// `present` is not owned. `changed` must be the result of ChangedSince for the same state.
-  RewoundTable(const TableView* present, UndoLog::Changed changed)
+  RewoundTable(const TableView* present, UndoLog::UndoMap changed)
       : present_(present), changed_(std::move(changed)) {}
 
   void Scan(std::string_view from, std::string_view to, const Visit& visit) const override {
     (void)ScanSome(from, to, visit, {});
   }
   [[nodiscard]] std::string ScanSome(std::string_view from, std::string_view to, const Visit& visit,
-                                     const Some& how) const override;
+                                     const Some& options) const override;
   [[nodiscard]] std::string LoadRecord(std::string_view key,
                                        std::string_view record) const override {
     return present_->LoadRecord(key, record);
@@ -86,7 +86,7 @@ class RewoundTable final : public TableView {
 
  private:
   const TableView* present_;
-  UndoLog::Changed changed_;
+  UndoLog::UndoMap changed_;
 };
 
 }  // namespace cairn::kv

@@ -10,25 +10,25 @@ namespace cairn::kv {
 namespace {
 
 constexpr std::uint8_t kFormat = 3;
-constexpr std::uint8_t kFormatWithoutPlaces = 2;
+constexpr std::uint8_t kFormatWithoutLocations = 2;
 /// A value's location is stored only if the value and the rest of its block reach these sizes.
-constexpr std::size_t kShortestPlaced = 128;
-constexpr std::size_t kLeastBesidePlaced = 4096;
+constexpr std::size_t kMinLocatedValueBytes = 128;
+constexpr std::size_t kMinOtherBlockBytes = 4096;
 constexpr std::string_view kPositionKey = "a";
 constexpr std::string_view kStageKey = "F";
 /// The key range of all "b", "n" and "v" rows.
 constexpr std::string_view kFirstRow = "b";
 constexpr std::string_view kEndOfRows = "w";
-constexpr std::size_t kSeededBytes = std::size_t{512} << 10;
+constexpr std::size_t kMaxSeedBytesPerStep = std::size_t{512} << 10;
 constexpr std::size_t kRevisionBytes = 8;
 /// After this many versions of one key, a new scan is cheaper. It is charged as many again.
-constexpr std::size_t kFewVersions = 32;
+constexpr std::size_t kMaxVersionsPerScan = 32;
 
 std::string NewestKey(std::string_view key) { return "n" + std::string(key); }
 std::string BlockKey(Slot slot) { return "b" + OrderedU64(slot); }
 
 /// Returns the common prefix of the "v" rows of `key`.
-std::string VersionsOf(std::string_view key) {
+std::string VersionPrefix(std::string_view key) {
   std::string prefix = "v";
   for (const char byte : key) {
     prefix += byte;
@@ -40,7 +40,7 @@ std::string VersionsOf(std::string_view key) {
 }
 
 /// Returns the key that VersionPrefix encoded.
-std::string KeyOf(std::string_view versions) {
+std::string DecodeVersionPrefix(std::string_view versions) {
   std::string key(versions.substr(1, versions.size() - 3));
   for (std::size_t zero = 0; (zero = key.find('\0', zero)) != std::string::npos;) {
     key.erase(++zero, 1);
@@ -49,15 +49,15 @@ std::string KeyOf(std::string_view versions) {
 }
 
 /// Returns an upper bound for the rows with this prefix.
-std::string After(const std::string& versions) {
+std::string VersionPrefixEnd(const std::string& versions) {
   return versions + std::string(kRevisionBytes + 1, '\xff');
 }
 
-bool IsFormatOfIndex(std::uint8_t format) {
-  return format == kFormat || format == kFormatWithoutPlaces;
+bool IsIndexFormat(std::uint8_t format) {
+  return format == kFormat || format == kFormatWithoutLocations;
 }
 
-std::uint64_t ChecksumOfValue(std::string_view value) {
+std::uint64_t IndexedValueChecksum(std::string_view value) {
   return std::hash<std::string_view>()(value);
 }
 
@@ -74,73 +74,77 @@ class ValueFinder {
   [[nodiscard]] std::optional<std::size_t> Find(std::string_view value) {
     const std::string begin = Writer()
                                   .U32(static_cast<std::uint32_t>(value.size()))
-                                  .Raw(value.substr(0, kSearchedBytes))
+                                  .Raw(value.substr(0, kSearchPrefixBytes))
                                   .Take();
-    while (searched_ < block_.size()) {
-      const std::size_t found = block_.find(begin, searched_);
+    while (offset_ < block_.size()) {
+      const std::size_t found = block_.find(begin, offset_);
       const std::size_t at = found == block_.npos ? block_.size() : found + sizeof(std::uint32_t);
-      const std::string_view there = block_.substr(at, value.size());
-      if (there == value) {
-        searched_ = at + value.size();
+      const std::string_view candidate = block_.substr(at, value.size());
+      if (candidate == value) {
+        offset_ = at + value.size();
         return at;
       }
-      searched_ =
-          static_cast<std::size_t>(std::ranges::mismatch(there, value).in1 - block_.begin());
+      offset_ =
+          static_cast<std::size_t>(std::ranges::mismatch(candidate, value).in1 - block_.begin());
     }
     return std::nullopt;
   }
 
  private:
   /// A search matches this many leading bytes of a value, and then compares the rest.
-  static constexpr std::size_t kSearchedBytes = 32;
+  static constexpr std::size_t kSearchPrefixBytes = 32;
 
   std::string_view block_;
-  std::size_t searched_ = 0;
+  std::size_t offset_ = 0;
 };
 
-std::optional<ValuePlace> PlaceOfValue(const Block& block, const Change& change,
-                                       ValueFinder* finder) {
+std::optional<ValueLocation> LocateValue(const Block& block, const Change& change,
+                                         ValueFinder* finder) {
   const std::size_t length = change.value.size();
   const std::optional<std::size_t> offset =
-      length >= kShortestPlaced && block.encoded.size() >= length + kLeastBesidePlaced
+      length >= kMinLocatedValueBytes && block.encoded.size() >= length + kMinOtherBlockBytes
           ? finder->Find(change.value)
           : std::nullopt;
   if (!offset) {
     return std::nullopt;
   }
-  return ValuePlace{static_cast<std::uint32_t>(*offset), static_cast<std::uint32_t>(length),
-                    ChecksumOfValue(change.value), block.header.time, change.author};
+  return ValueLocation{static_cast<std::uint32_t>(*offset), static_cast<std::uint32_t>(length),
+                       IndexedValueChecksum(change.value), block.header.time, change.author};
 }
 
-std::string Encode(const Version& version) {
+std::string EncodeVersion(const Version& version) {
   char bytes[5 * kMaxVarintBytes];
   char* end = bytes;
   for (const std::uint64_t number :
-       {version.slot, std::uint64_t{version.place}, version.revision - version.created,
+       {version.slot, std::uint64_t{version.change_index}, version.revision - version.created,
         version.version, version.lease}) {
     end = PutVarint(number, end);
   }
-  if (!version.value) {
+  if (!version.location) {
     return {bytes, end};
   }
-  const ValuePlace& value = *version.value;
+  const ValueLocation& location = *version.location;
   Writer w;
-  w.Raw({bytes, end}).U32(value.offset).U32(value.length).U64(value.checksum).U64(value.time);
-  return w.Raw(ViewOf(value.author.bytes)).Take();
+  w.Raw({bytes, end})
+      .U32(location.offset)
+      .U32(location.length)
+      .U64(location.checksum)
+      .U64(location.time);
+  return w.Raw(ViewOf(location.author.bytes)).Take();
 }
 
-Version Decode(std::string_view bytes, Revision revision) {
+Version DecodeVersion(std::string_view bytes, Revision revision) {
   Reader r(bytes);
   Version version;
   version.revision = revision;
   version.slot = r.Varint();
-  version.place = static_cast<std::uint32_t>(r.Varint());
+  version.change_index = static_cast<std::uint32_t>(r.Varint());
   version.created = revision - r.Varint();
   version.version = r.Varint();
   version.lease = r.Varint();
   if (!r.AtEnd()) {
-    version.value = ValuePlace{r.U32(), r.U32(), r.U64(), r.U64()};
-    auto& author = version.value->author.bytes;
+    version.location = ValueLocation{r.U32(), r.U32(), r.U64(), r.U64()};
+    auto& author = version.location->author.bytes;
     std::ranges::copy(r.Raw(author.size()), author.begin());
   }
   CAIRN_CHECK(r.AtEnd(), "a version in the index is whole");
@@ -149,22 +153,24 @@ Version Decode(std::string_view bytes, Revision revision) {
 
 }  // namespace
 
-bool ValuePlace::Fits(std::string_view value) const { return ChecksumOfValue(value) == checksum; }
+bool ValueLocation::MatchesChecksum(std::string_view value) const {
+  return IndexedValueChecksum(value) == checksum;
+}
 
-bool VersionIndex::IsKnown(const Table& table) {
+bool VersionIndex::IsSupportedFormat(const Table& table) {
   const std::optional<std::string> position = table.Get(kPositionKey);
-  return !position || IsFormatOfIndex(Reader(*position).U8());
+  return !position || IsIndexFormat(Reader(*position).U8());
 }
 
 VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table) {
   if (const std::optional<std::string> position = table->Get(kPositionKey)) {
     Reader r(*position);
     const std::uint8_t format = r.U8();
-    CAIRN_CHECK(IsFormatOfIndex(format), "the index is of this format");
+    CAIRN_CHECK(IsIndexFormat(format), "the index is of this format");
     slot_ = r.U64();
     hash_ = r.Digest();
     revision_ = r.U64();
-    pieces_ = r.AtEnd() ? 0 : r.U32();
+    chunks_added_ = r.AtEnd() ? 0 : r.U32();
     CAIRN_CHECK(r.AtEnd(), "the index says where it stands");
   } else {
     filter_.resize(filter_bits);
@@ -177,7 +183,7 @@ VersionIndex::VersionIndex(Table* table, std::size_t filter_bits) : table_(table
   }
 }
 
-bool VersionIndex::Note(std::string_view key) {
+bool VersionIndex::AddToFilter(std::string_view key) {
   if (filter_.empty()) {
     return true;
   }
@@ -191,19 +197,19 @@ bool VersionIndex::Note(std::string_view key) {
   return may_have;
 }
 
-Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t place,
-                                const std::optional<ValuePlace>& value) {
+Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t change_index,
+                                const std::optional<ValueLocation>& location) {
   const std::string newest_key = NewestKey(change.key);
   // Once the table no longer fits in memory, this lookup dominates the cost.
   const std::optional<std::string> newest =
-      !change.is_delete && Note(change.key) ? table_->Get(newest_key) : std::nullopt;
+      !change.is_delete && AddToFilter(change.key) ? table_->Get(newest_key) : std::nullopt;
   Version version{.revision = change.revision,
                   .slot = slot,
-                  .place = static_cast<std::uint32_t>(place),
+                  .change_index = static_cast<std::uint32_t>(change_index),
                   .created = change.revision,
                   .version = change.is_delete ? 0U : 1U,
                   .lease = change.lease,
-                  .value = value};
+                  .location = location};
   if (newest) {
     Reader r(*newest);
     const Revision created = r.U64();
@@ -213,47 +219,51 @@ Version VersionIndex::AddChange(const Change& change, Slot slot, std::size_t pla
   }
   Writer w;
   table_->Put(newest_key, w.U64(version.created).U64(version.version).bytes());
-  table_->Put(VersionsOf(change.key) + OrderedU64(~change.revision), Encode(version));
+  table_->Put(VersionPrefix(change.key) + OrderedU64(~change.revision), EncodeVersion(version));
   return version;
 }
 
 void VersionIndex::Add(const Block& block, const StateMachine& machine) {
   do {
-    AddSome(block, machine);
+    AddStep(block, machine);
   } while (slot_ < block.slot());
 }
 
-void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
+void VersionIndex::AddStep(const Block& block, const StateMachine& machine) {
   const Slot slot = block.slot();
   CAIRN_CHECK(slot == slot_ + 1, "blocks are added in order");
   const Changes changes(block, machine.EffectsOf(slot));
-  const std::vector<PieceSpan>& pieces = changes.pieces();
-  const bool is_last = pieces_ == pieces.size();
-  const std::size_t begin = pieces_ == 0 ? 0 : pieces.at(pieces_ - 1).at;
-  const std::size_t end = is_last ? changes.all().size() : pieces.at(pieces_).at;
-  if (pieces_ == 0 || begin < end) {
-    std::string of_block = pieces_ == 0 ? std::string() : table_->Get(BlockKey(slot)).value_or("");
+  const std::vector<ChunkSpan>& chunks = changes.chunks();
+  const bool is_last = chunks_added_ == chunks.size();
+  const std::size_t begin = chunks_added_ == 0 ? 0 : chunks.at(chunks_added_ - 1).change_index;
+  const std::size_t end =
+      is_last ? changes.inline_changes().size() : chunks.at(chunks_added_).change_index;
+  if (chunks_added_ == 0 || begin < end) {
+    std::string block_row =
+        chunks_added_ == 0 ? std::string() : table_->Get(BlockKey(slot)).value_or("");
     ValueFinder finder(block.encoded);
-    for (std::size_t place = begin; place < end; ++place) {
-      const Change& change = changes.all()[place];
-      const Version version = AddChange(change, slot, place, PlaceOfValue(block, change, &finder));
+    for (std::size_t change_index = begin; change_index < end; ++change_index) {
+      const Change& change = changes.inline_changes()[change_index];
+      const Version version =
+          AddChange(change, slot, change_index, LocateValue(block, change, &finder));
       char numbers[2 * kMaxVarintBytes];
       char* const middle = PutVarint(version.revision - version.created, numbers);
-      of_block.append(numbers, PutVarint(version.version, middle));
+      block_row.append(numbers, PutVarint(version.version, middle));
     }
-    table_->Put(BlockKey(slot), of_block);
+    table_->Put(BlockKey(slot), block_row);
   }
   if (is_last) {
     slot_ = slot;
     hash_ = block.hash;
     revision_ = changes.revision();
-    pieces_ = 0;
+    chunks_added_ = 0;
   } else {
-    const std::unique_ptr<const Piece> piece = machine.PieceOf(slot, pieces_);
-    for (const Piece::Deleted& deleted : piece->all()) {
-      AddChange(pieces[pieces_].Of(deleted.key), slot, changes.all().size() + pieces_);
+    const std::unique_ptr<const EffectsChunk> chunk = machine.PieceOf(slot, chunks_added_);
+    for (const EffectsChunk::DeletedKey& deleted : chunk->deleted_keys()) {
+      AddChange(chunks[chunks_added_].MakeDelete(deleted.key), slot,
+                changes.inline_changes().size() + chunks_added_);
     }
-    ++pieces_;
+    ++chunks_added_;
   }
   SavePosition();
   table_->EndBlock();
@@ -262,7 +272,7 @@ void VersionIndex::AddSome(const Block& block, const StateMachine& machine) {
 void VersionIndex::SavePosition() {
   Writer w;
   w.U8(kFormat).U64(slot_).Digest(hash_).U64(revision_);
-  table_->Put(kPositionKey, (pieces_ == 0 ? w : w.U32(pieces_)).bytes());
+  table_->Put(kPositionKey, (chunks_added_ == 0 ? w : w.U32(chunks_added_)).bytes());
 }
 
 void VersionIndex::SaveStage() {
@@ -270,28 +280,28 @@ void VersionIndex::SaveStage() {
               Writer().U64(floor_).U8(static_cast<std::uint8_t>(stage_)).Raw(next_).bytes());
 }
 
-Status VersionIndex::Seed(const Base& base, const Hash& block, std::size_t rows) {
+Status VersionIndex::Seed(const Base& base, const Hash& block_hash, std::size_t rows) {
   CAIRN_CHECK(slot_ < base.slot && floor_ <= base.slot, "an index is seeded from a base above it");
   if (floor_ != base.slot) {
-    slot_ = pieces_ = 0;
+    slot_ = chunks_added_ = 0;
     hash_ = {};
     revision_ = 1;
     floor_ = base.slot;
     stage_ = Stage::kClearing;
     next_ = kFirstRow;
-    pass_ = {};
+    sweep_ = {};
   }
   Status status;
   if (stage_ == Stage::kClearing) {
-    next_ = EraseSome(table_, next_, kEndOfRows, rows);
+    next_ = EraseRows(table_, next_, kEndOfRows, rows);
     if (next_.empty()) {
       stage_ = Stage::kSeeding;
       next_ = std::string(1, kEntryPrefix);
     }
-  } else if (status = AddSomeOf(base, rows); next_.empty()) {
+  } else if (status = SeedRows(base, rows); next_.empty()) {
     stage_ = Stage::kSwept;
     slot_ = base.slot;
-    hash_ = block;
+    hash_ = block_hash;
     revision_ = base.revision;
   }
   SavePosition();
@@ -300,22 +310,23 @@ Status VersionIndex::Seed(const Base& base, const Hash& block, std::size_t rows)
   return status;
 }
 
-Status VersionIndex::AddSomeOf(const Base& base, std::size_t rows) {
+Status VersionIndex::SeedRows(const Base& base, std::size_t rows) {
   std::string rest;
   std::size_t added = 0;
   std::size_t bytes = 0;
   const auto add = [&](std::string_view row, std::string_view record) {
-    if (added++ == rows || bytes >= kSeededBytes) {
+    if (added++ == rows || bytes >= kMaxSeedBytesPerStep) {
       rest = row;
       return false;
     }
     bytes += row.size() + record.size();
     const EntryView entry{row.substr(1), record};
     const RecordHead head = entry.Head();
-    Note(entry.key);
+    AddToFilter(entry.key);
     table_->Put(NewestKey(entry.key), Writer().U64(head.created).U64(head.version).bytes());
-    table_->Put(VersionsOf(entry.key) + OrderedU64(~head.revision),
-                Encode({head.revision, head.slot, 0, head.created, head.version, head.lease}));
+    table_->Put(
+        VersionPrefix(entry.key) + OrderedU64(~head.revision),
+        EncodeVersion({head.revision, head.slot, 0, head.created, head.version, head.lease}));
     return true;
   };
   Status status = base.scan(next_, std::string(1, kEntryPrefix + 1), add);
@@ -327,28 +338,29 @@ Status VersionIndex::AddSomeOf(const Base& base, std::size_t rows) {
 
 // A key's versions come newest first. A delete marker is erased only after all older versions;
 // otherwise a read between two steps would find one of them.
-void VersionIndex::Judge(std::string_view row, std::string_view value,
-                         std::vector<std::string>* gone) {
+void VersionIndex::CollectObsolete(std::string_view row, std::string_view value,
+                                   std::vector<std::string>* obsolete) {
   if (row.front() == 'n') {
     if (Reader(value.substr(sizeof(Revision))).U64() == 0) {
-      gone->emplace_back(row);  // AddChange treats a deleted key like a new key.
+      obsolete->emplace_back(row);  // AddChange treats a deleted key like a new key.
     }
     return;
   }
-  const Version version = Decode(value, ~ParseOrderedU64(row.substr(row.size() - kRevisionBytes)));
+  const Version version =
+      DecodeVersion(value, ~ParseOrderedU64(row.substr(row.size() - kRevisionBytes)));
   if (version.slot > floor_) {
     return;
   }
-  if (pass_.kept.size() == row.size() &&
-      pass_.kept.starts_with(row.substr(0, row.size() - kRevisionBytes))) {
-    gone->emplace_back(row);
+  if (sweep_.kept_row.size() == row.size() &&
+      sweep_.kept_row.starts_with(row.substr(0, row.size() - kRevisionBytes))) {
+    obsolete->emplace_back(row);
     return;
   }
-  if (pass_.is_delete) {
-    gone->push_back(pass_.kept);
+  if (sweep_.is_delete) {
+    obsolete->push_back(sweep_.kept_row);
   }
-  pass_.kept = row;
-  pass_.is_delete = version.deleted();
+  sweep_.kept_row = row;
+  sweep_.is_delete = version.deleted();
 }
 
 void VersionIndex::Sweep(Slot base, std::size_t rows) {
@@ -362,46 +374,46 @@ void VersionIndex::Sweep(Slot base, std::size_t rows) {
     stage_ = Stage::kSweeping;
     SaveStage();
   }
-  std::vector<std::string> gone;
-  if (pass_.next < "n") {
-    const std::string rest = EraseSome(table_, pass_.next, BlockKey(floor_ + 1), rows);
-    pass_.next = rest.empty() ? "n" : rest;
+  std::vector<std::string> obsolete;
+  if (sweep_.next < "n") {
+    const std::string rest = EraseRows(table_, sweep_.next, BlockKey(floor_ + 1), rows);
+    sweep_.next = rest.empty() ? "n" : rest;
   } else {
     std::string rest;
     std::size_t seen = 0;
-    const auto look = [&](std::string_view row, std::string_view value) {
+    const auto on_row = [&](std::string_view row, std::string_view value) {
       if (seen++ == rows) {
         rest = row;
         return false;
       }
-      Judge(row, value, &gone);
+      CollectObsolete(row, value, &obsolete);
       return true;
     };
-    const std::string gave_up =
-        table_->ScanSome(pass_.next, kEndOfRows, look, {.most_erased = 4 * rows});
-    pass_.next = gave_up.empty() ? rest : gave_up;
+    const std::string stopped_at =
+        table_->ScanSome(sweep_.next, kEndOfRows, on_row, {.most_erased = 4 * rows});
+    sweep_.next = stopped_at.empty() ? rest : stopped_at;
   }
-  if (pass_.next.empty()) {
-    if (pass_.is_delete) {
-      gone.push_back(pass_.kept);
+  if (sweep_.next.empty()) {
+    if (sweep_.is_delete) {
+      obsolete.push_back(sweep_.kept_row);
     }
-    pass_ = {};
+    sweep_ = {};
     stage_ = Stage::kSwept;
     SaveStage();
   }
-  for (const std::string& row : gone) {
+  for (const std::string& row : obsolete) {
     table_->Erase(row);
   }
   table_->EndBlock();
 }
 
-std::vector<Age> VersionIndex::AgesIn(Slot slot, const Changes& changes) const {
-  const std::optional<std::string> of_block = table_->Get(BlockKey(slot));
-  CAIRN_CHECK(of_block.has_value(), "the block was added");
-  Reader r(*of_block);
-  std::vector<Age> ages;
-  ages.reserve(changes.all().size());
-  for (const Change& change : changes.all()) {
+std::vector<KeyAge> VersionIndex::AgesIn(Slot slot, const Changes& changes) const {
+  const std::optional<std::string> block_row = table_->Get(BlockKey(slot));
+  CAIRN_CHECK(block_row.has_value(), "the block was added");
+  Reader r(*block_row);
+  std::vector<KeyAge> ages;
+  ages.reserve(changes.inline_changes().size());
+  for (const Change& change : changes.inline_changes()) {
     const Revision created = change.revision - r.Varint();
     ages.push_back({created, r.Varint()});
   }
@@ -420,28 +432,28 @@ std::optional<Version> VersionIndex::Find(std::string_view key, Revision at) con
 
 void VersionIndex::Visit(std::string_view key, Revision at,
                          const std::function<bool(const Version&)>& visit) const {
-  const std::string prefix = VersionsOf(key);
-  table_->Scan(prefix + OrderedU64(~at), After(prefix),
+  const std::string prefix = VersionPrefix(key);
+  table_->Scan(prefix + OrderedU64(~at), VersionPrefixEnd(prefix),
                [&](std::string_view found, std::string_view encoded) {
                  const Revision revision = ~ParseOrderedU64(found.substr(prefix.size()));
-                 return visit(Decode(encoded, revision));
+                 return visit(DecodeVersion(encoded, revision));
                });
 }
 
 std::string VersionIndex::VisitAt(std::string_view from, std::string_view to, Revision at,
-                                  std::size_t most, const VisitKey& visit) const {
-  std::optional<std::string> begin = VersionsOf(from);  // of the next scan
+                                  std::size_t max_versions, const KeyVisitor& visit) const {
+  std::optional<std::string> begin = VersionPrefix(from);  // of the next scan
   std::string stopped;
-  std::size_t looked = 0;
+  std::size_t examined = 0;
   std::string prefix;  // of the current key
   std::size_t passed = 0;
   bool is_newest = true;
   bool is_found = false;
-  const auto look = [&](std::string_view row, std::string_view encoded) {
+  const auto on_row = [&](std::string_view row, std::string_view encoded) {
     const std::string_view versions = row.substr(0, row.size() - kRevisionBytes);
     if (versions != prefix) {
-      if (looked >= most) {
-        stopped = KeyOf(versions);
+      if (examined >= max_versions) {
+        stopped = DecodeVersionPrefix(versions);
         return false;
       }
       prefix = versions;
@@ -449,28 +461,28 @@ std::string VersionIndex::VisitAt(std::string_view from, std::string_view to, Re
       is_newest = true;
       is_found = false;
     }
-    ++looked;
+    ++examined;
     const Revision revision = ~ParseOrderedU64(row.substr(versions.size()));
     if (!is_found && revision <= at) {
       is_found = true;
-      const Version version = Decode(encoded, revision);
-      if (!version.deleted() && !visit(KeyOf(prefix), version, is_newest)) {
-        stopped = KeyOf(prefix);
+      const Version version = DecodeVersion(encoded, revision);
+      if (!version.deleted() && !visit(DecodeVersionPrefix(prefix), version, is_newest)) {
+        stopped = DecodeVersionPrefix(prefix);
         return false;
       }
     }
     is_newest = false;
-    if (++passed < kFewVersions) {
+    if (++passed < kMaxVersionsPerScan) {
       return true;
     }
-    begin = is_found ? After(prefix) : prefix + OrderedU64(~at);
+    begin = is_found ? VersionPrefixEnd(prefix) : prefix + OrderedU64(~at);
     passed = 0;
-    looked += kFewVersions;
+    examined += kMaxVersionsPerScan;
     return false;
   };
-  const std::string end = to.empty() ? std::string(kEndOfRows) : VersionsOf(to);
+  const std::string end = to.empty() ? std::string(kEndOfRows) : VersionPrefix(to);
   while (const std::optional<std::string> first = std::exchange(begin, std::nullopt)) {
-    table_->Scan(*first, end, look);
+    table_->Scan(*first, end, on_row);
   }
   return stopped;
 }

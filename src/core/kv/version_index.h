@@ -43,7 +43,7 @@ namespace cairn::kv {
 
 /// The location of a value in its encoded block, with the time and author of the put. It avoids
 /// reading and verifying a whole block, which can take as long as dozens of single-value reads.
-struct ValuePlace {
+struct ValueLocation {
   std::uint32_t offset = 0;
   std::uint32_t length = 0;
   std::uint64_t checksum = 0;
@@ -52,23 +52,24 @@ struct ValuePlace {
 
   /// Returns false if the disk is damaged or another binary computed the checksum. The caller must
   /// then read the whole block.
-  [[nodiscard]] bool Fits(std::string_view value) const;
-  friend bool operator==(const ValuePlace&, const ValuePlace&) = default;
+  [[nodiscard]] bool MatchesChecksum(std::string_view value) const;
+  friend bool operator==(const ValueLocation&, const ValueLocation&) = default;
 };
 
 struct Version {
   Revision revision = 0;
   Slot slot = 0;
-  std::uint32_t place = 0;  ///< In the block's inline changes; higher indexes name its chunks.
+  std::uint32_t change_index =
+      0;  ///< In the block's inline changes; higher indexes name its chunks.
   Revision created = 0;
   std::uint64_t version = 0;  ///< 0 if the key was deleted.
   std::uint64_t lease = 0;
   /// Absent for a short value, or if the block contains little else.
-  std::optional<ValuePlace> value = {};
+  std::optional<ValueLocation> location = {};
 
   [[nodiscard]] bool deleted() const { return version == 0; }
   /// Returns the entry without value, time and author.
-  [[nodiscard]] api::Entry Head(std::string_view key) const {
+  [[nodiscard]] api::Entry ToEntry(std::string_view key) const {
     return {std::string(key), {}, slot, revision, created, version, lease};
   }
   friend bool operator==(const Version&, const Version&) = default;
@@ -80,22 +81,23 @@ class VersionIndex {
   /// the index at genesis; only then does a Bloom filter of `filter_bits` save the lookups of new
   /// keys. Requires: IsSupportedFormat(*table).
   explicit VersionIndex(Table* table, std::size_t filter_bits = 0);
-  [[nodiscard]] static bool IsKnown(const Table& table);
+  [[nodiscard]] static bool IsSupportedFormat(const Table& table);
 
   /// Adds the block at slot() + 1, which the machine must have applied.
   void Add(const Block& block, const StateMachine& machine);
   /// Works like Add, but stops after the block's next effects chunk, if any. Until slot() reaches
   /// the block, query the index only for revisions up to revision().
-  void AddSome(const Block& block, const StateMachine& machine);
+  void AddStep(const Block& block, const StateMachine& machine);
 
   /// Runs one step of rebuilding the index from the base: first erases the old rows, then adds the
   /// base's versions. After the last step slot() is base.slot; until then it is 0, and the index
   /// must not be read. Returns any error of the base, after which the step can be retried.
   /// Requires: slot() < base.slot and floor() <= base.slot.
-  [[nodiscard]] Status Seed(const Base& base, const Hash& block, std::size_t rows = 4 * kSweptRows);
+  [[nodiscard]] Status Seed(const Base& base, const Hash& block_hash,
+                            std::size_t rows = 4 * kSweepRowsPerStep);
   /// Runs one step of the sweep, which erases each key's versions up to the base, except the newest
   /// if that is not a delete. Requires: floor() <= base <= slot().
-  void Sweep(Slot base, std::size_t rows = kSweptRows);
+  void Sweep(Slot base, std::size_t rows = kSweepRowsPerStep);
   [[nodiscard]] bool IsSwept(Slot base) const { return floor_ >= base && stage_ == Stage::kSwept; }
   /// Returns the base of the latest seeding or sweep. The index can't serve a lower base.
   [[nodiscard]] Slot floor() const { return floor_; }
@@ -106,49 +108,50 @@ class VersionIndex {
   [[nodiscard]] Revision revision() const { return revision_; }
 
   /// Returns the key's age after each inline change of a block. Requires: the block was added.
-  [[nodiscard]] std::vector<Age> AgesIn(Slot slot, const Changes& changes) const;
+  [[nodiscard]] std::vector<KeyAge> AgesIn(Slot slot, const Changes& changes) const;
   /// Returns the key's newest version up to revision `at`, or nullopt if it had none.
   [[nodiscard]] std::optional<Version> Find(std::string_view key, Revision at) const;
   /// Visits the key's versions up to revision `at`, newest first, until `visit` returns false.
   void Visit(std::string_view key, Revision at,
              const std::function<bool(const Version& version)>& visit) const;
   /// `is_newest` is true if the index has no later version of the key.
-  using VisitKey =
+  using KeyVisitor =
       std::function<bool(std::string_view key, const Version& version, bool is_newest)>;
   /// Visits the keys in [from, to) that existed at revision `at`, in order, until `visit` returns
   /// false. An empty `to` means no upper bound. Starts no new key after examining `max_versions`
   /// versions of any revision. Returns the key at which it stopped, or "" at the end.
   [[nodiscard]] std::string VisitAt(std::string_view from, std::string_view to, Revision at,
-                                    std::size_t most, const VisitKey& visit) const;
+                                    std::size_t max_versions, const KeyVisitor& visit) const;
 
  private:
   enum class Stage : std::uint8_t { kSwept = 0, kSweeping = 1, kClearing = 2, kSeeding = 3 };
-  struct Pass {
+  struct SweepCursor {
     std::string next = "b";
-    std::string kept = {};   // the last row that was its key's newest version up to the base
-    bool is_delete = false;  // whether kept_row is a delete
+    std::string kept_row = {};  // the last row that was its key's newest version up to the base
+    bool is_delete = false;     // whether kept_row is a delete
   };
 
-  Status AddSomeOf(const Base& base, std::size_t rows);
+  Status SeedRows(const Base& base, std::size_t rows);
   /// Appends the rows that the sweep can erase, once it has seen `row`, to `obsolete`.
-  void Judge(std::string_view row, std::string_view value, std::vector<std::string>* gone);
+  void CollectObsolete(std::string_view row, std::string_view value,
+                       std::vector<std::string>* obsolete);
   void SavePosition();
   void SaveStage();
   /// Returns false if the key was definitely not in the index before.
-  bool Note(std::string_view key);
-  Version AddChange(const Change& change, Slot slot, std::size_t place,
-                    const std::optional<ValuePlace>& value = {});
+  bool AddToFilter(std::string_view key);
+  Version AddChange(const Change& change, Slot slot, std::size_t change_index,
+                    const std::optional<ValueLocation>& location = {});
 
   Table* table_;
   std::vector<bool> filter_;  // Bloom filter of all indexed keys; empty if disabled
   Slot slot_ = 0;
   Hash hash_;
   Revision revision_ = 1;
-  std::uint32_t pieces_ = 0;  // of the block at slot_ + 1
+  std::uint32_t chunks_added_ = 0;  // of the block at slot_ + 1
   Slot floor_ = 0;
   Stage stage_ = Stage::kSwept;
   std::string next_;  // where clearing or seeding resumes
-  Pass pass_;
+  SweepCursor sweep_;
 };
 
 }  // namespace cairn::kv

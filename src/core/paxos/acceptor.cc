@@ -28,7 +28,7 @@ Acceptor::Acceptor(Ballot promised, Ballot accepted, Log log)
 
 bool Acceptor::IsVoter(NodeId self, Incarnation incarnation) const {
   const Slot known = std::max(log_.decided(), std::min<Slot>(1, log_.tip()));
-  return log_.MembersAt(known).Votes(self, incarnation);
+  return log_.MembersAt(known).IsVoter(self, incarnation);
 }
 
 std::variant<std::monostate, Promise, Refuse> Acceptor::OnPrepare(const Prepare& prepare) {

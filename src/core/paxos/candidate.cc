@@ -111,7 +111,7 @@ bool Candidate::HasQuorums(const Log& own, std::span<const BlockPtr> blocks) con
   Members members = own.members();
   bool enough = HasQuorum(members, has_promised);
   for (const BlockPtr& block : blocks) {
-    if (block->slot() > own.decided() && NamesMembers(*block)) {
+    if (block->slot() > own.decided() && ChangesMembers(*block)) {
       members = MembersAfter(std::move(members), *block);
       enough = enough && HasQuorum(members, has_promised);
     }

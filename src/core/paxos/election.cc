@@ -19,7 +19,7 @@ Election::Election(NodeId self, std::vector<NodeId> peers, Timing timing, Micros
     : self_(self), timing_(timing), began_(began) {
   std::vector<NodeId> all = peers;
   all.push_back(self);
-  SetPeers(std::move(peers), Founders(all));
+  SetPeers(std::move(peers), InitialMembers(all));
 }
 
 void Election::SetPeers(std::vector<NodeId> peers, Members members) {
@@ -40,10 +40,10 @@ void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat
                            Micros now) {
   Peer& peer = known_.contains(from) ? known_.at(from) : known_.Put(from, Peer(timing_));
   if (peer.incarnation != incarnation) {
-    peer.silence.BeginAnew();
+    peer.silence.OnRestart();
     peer.incarnation = incarnation;
   }
-  peer.silence.Heard(now);
+  peer.silence.OnMessage(now);
   const bool again =
       heartbeat.sent != 0 && heartbeat.sent == peer.last.sent;  // node/heartbeat_during_sync.h
   peer.last = heartbeat;
@@ -53,13 +53,13 @@ void Election::OnHeartbeat(NodeId from, Incarnation incarnation, const Heartbeat
   }
   peer.beat_at = now;
   if (heartbeat.sent != 0) {
-    peer.silence.HeardBeat(heartbeat.sent, now);
+    peer.silence.OnHeartbeat(heartbeat.sent, now);
   }
   // An echo from another life of this process, or from before an outage, means nothing.
-  const Micros earliest = std::max(began_, peer.silence.back_at());
+  const Micros earliest = std::max(began_, peer.silence.outage_end());
   if (heartbeat.echo != 0 && heartbeat.echo >= earliest && heartbeat.echo <= now &&
       heartbeat.held <= now - heartbeat.echo) {
-    peer.round_trip.Took(std::min(now - heartbeat.echo - heartbeat.held, timing_.patience));
+    peer.round_trip.Record(std::min(now - heartbeat.echo - heartbeat.held, timing_.patience));
   }
 }
 
@@ -69,14 +69,14 @@ void Election::OnWord(NodeId from, Incarnation incarnation, std::uint64_t life, 
   }
   Peer& peer = known_.at(from);
   if (peer.life != life) {
-    peer.silence.BeginAnew();
+    peer.silence.OnRestart();
     // The last heartbeat describes a process that has ended. The new one may send no heartbeat for long:
     // before its replay it fetches blocks, but neither leads nor votes.
     if (std::exchange(peer.life, life) != 0) {
       peer.last.heard = 0;
     }
   }
-  peer.silence.Heard(now);
+  peer.silence.OnMessage(now);
 }
 
 void Election::Echo(NodeId to, Micros now, Micros* echo, Micros* held) const {
@@ -90,7 +90,7 @@ Micros Election::ToAQuorum(Micros now) const {
   bounds.reserve(peers_.size());
   for (const NodeId node : peers_) {
     if (members_.HasVoter(node) && Heard(node, now)) {
-      bounds.push_back(known_.at(node).round_trip.Bound());
+      bounds.push_back(known_.at(node).round_trip.UpperBound());
     }
   }
   if (bounds.empty()) {
@@ -103,12 +103,12 @@ Micros Election::ToAQuorum(Micros now) const {
 
 Micros Election::ToAndFrom(NodeId node) const {
   const Peer* const peer = known_.Find(node);
-  return peer == nullptr ? 0 : peer->round_trip.Bound();
+  return peer == nullptr ? 0 : peer->round_trip.UpperBound();
 }
 
 Micros Election::HeardAt(NodeId node) const {
   const Peer* const peer = known_.Find(node);
-  return peer == nullptr ? 0 : peer->silence.last();
+  return peer == nullptr ? 0 : peer->silence.last_heard();
 }
 
 bool Election::BeatsAfter(NodeId node, Micros time) const {
@@ -118,7 +118,7 @@ bool Election::BeatsAfter(NodeId node, Micros time) const {
 
 bool Election::Heard(NodeId node, Micros now) const {
   const Peer* const peer = known_.Find(node);
-  return peer != nullptr && !peer->silence.Lasts(now);
+  return peer != nullptr && !peer->silence.IsTimedOut(now);
 }
 
 bool Election::HearsEachOther(NodeId node, Micros now) const {

@@ -20,15 +20,15 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/common/by_node.h"
 #include "base/common/members.h"
+#include "base/common/node_map.h"
 #include "core/paxos/message.h"
-#include "core/paxos/patience.h"
+#include "core/paxos/timeouts.h"
 
 namespace cairn::paxos {
 
 /// Microseconds of the replica's monotonic clock. Times that wait for other nodes are lower bounds:
-/// they are longer if the nodes are further away, or slower (patience.h).
+/// they are longer if the nodes are further away, or slower (timeouts.h).
 struct Timing {
   Micros heartbeat = 40'000;  ///< The time between heartbeats; 2.5 times as long if all are idle.
   Micros silence = 240'000;   ///< A node that was not heard for this time counts as gone.
@@ -110,13 +110,13 @@ class Election {
  private:
   struct Peer {
     explicit Peer(const Timing& timing) : silence(timing.silence, timing.patience) {}
-    Silence silence;
+    FailureDetector silence;
     Incarnation incarnation = 0;
     std::uint64_t life = 0;
     Heartbeat last;
     Micros beat_at = 0;
     Micros repeats_for = 0;  // the time for which it has repeated `last`
-    RoundTrip round_trip;
+    RttEstimator round_trip;
   };
 
   [[nodiscard]] bool HearsEachOther(NodeId node, Micros now) const;
@@ -128,7 +128,7 @@ class Election {
   Timing timing_;
   Micros began_;
   Micros own_sync_ = 0;
-  ByNode<Peer> known_;
+  NodeMap<Peer> known_;
 };
 
 }  // namespace cairn::paxos

@@ -37,7 +37,8 @@ Slot Leader::Tally(const Log& log) const {
                return life.second >= slot && voter.VotesAs(life.first);
              });
     };
-    if (!HasQuorum(members, has_it) || (slot == 1 && !std::ranges::all_of(members.all, has_it))) {
+    if (!HasQuorum(members, has_it) ||
+        (slot == 1 && !std::ranges::all_of(members.entries, has_it))) {
       break;
     }
     decided = slot;

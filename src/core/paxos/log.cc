@@ -96,8 +96,8 @@ bool Log::Decide(Slot slot) {
   }
   const std::uint64_t before = changes_;
   while (!undecided_.empty() && undecided_.begin()->first <= decided_) {
-    for (const Member& member : undecided_.begin()->second.all) {
-      if (member.votes() && !members_.Votes(member.id, member.incarnation)) {
+    for (const Member& member : undecided_.begin()->second.entries) {
+      if (member.is_voter() && !members_.IsVoter(member.id, member.incarnation)) {
         vote_since_[member.id] = undecided_.begin()->first;
       }
     }
@@ -122,7 +122,7 @@ const Members& Log::MembersAt(Slot slot) const {
 }
 
 bool Log::AllowsTablesIn(std::span<const BlockPtr> blocks) const {
-  if (std::ranges::none_of(blocks, [](const BlockPtr& block) { return NamesMembers(*block); })) {
+  if (std::ranges::none_of(blocks, [](const BlockPtr& block) { return ChangesMembers(*block); })) {
     return true;
   }
   const Slot before = blocks.front()->slot() - 1;
@@ -134,7 +134,7 @@ bool Log::AllowsTablesIn(std::span<const BlockPtr> blocks) const {
     for (std::size_t place = 0; block->slot() > decided_ && place < block->requests.size();
          ++place) {
       const Request& request = block->requests[place];
-      if (NamesMembers(request) && !ApplyToMembers(*block, place, &table).ok() &&
+      if (ChangesMembers(request) && !ApplyToMembers(*block, place, &table).ok() &&
           request.op == Op::kMembers) {
         return false;
       }
@@ -144,7 +144,7 @@ bool Log::AllowsTablesIn(std::span<const BlockPtr> blocks) const {
 }
 
 void Log::NoteMembers(const Block& undecided) {
-  if (NamesMembers(undecided)) {
+  if (ChangesMembers(undecided)) {
     undecided_.emplace(undecided.slot(), MembersAfter(MembersAt(undecided.slot()), undecided));
     ++changes_;
   }

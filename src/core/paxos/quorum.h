@@ -12,8 +12,8 @@ namespace cairn::paxos {
 template <typename Counts>
 [[nodiscard]] std::size_t CountVoters(const Members& members, const Counts& counts) {
   std::size_t count = 0;
-  for (const Member& member : members.all) {
-    count += member.votes() && counts(member) ? 1U : 0U;
+  for (const Member& member : members.entries) {
+    count += member.is_voter() && counts(member) ? 1U : 0U;
   }
   return count;
 }

@@ -108,7 +108,7 @@
 //     sends no query: it gives up its incarnation only if a majority is working, and after repeated
 //     accusations (core/replica/transfer/startup_transfer.h).
 // If two processes share an incarnation, each peer accepts only the process that it already hears
-// from. So a working quorum keeps its members (core/replica/fencing/peer_memory.h).
+// from. So a working quorum keeps its members (core/replica/fencing/peer_run_tracker.h).
 //
 // What a false number can do. Every number that a node keeps from a message is bounded by what the
 // node knows. A node answers a round only if it leaps by at most kMaxRoundLeap, so no message

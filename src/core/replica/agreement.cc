@@ -47,7 +47,8 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
     return;
   }
   core_.acceptor.OnDecided(heartbeat.promised, heartbeat.decided);
-  if (heartbeat.tip > core_.log().tip() && (!disks_.MayTake() || !backpressure().MayAccept())) {
+  if (heartbeat.tip > core_.log().tip() &&
+      (!disks_.MayStoreBlock() || !backpressure().MayAccept())) {
     return;  // This disk can't take the missing blocks now.
   }
   // The leader's blocks may still be in transit, unless this heartbeat came behind them.
@@ -68,7 +69,7 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
 
 bool Replica::MayPromise() const {
   // R12: this node may have a vote that it does not know of yet. Programs below the gate expect silence.
-  const bool has_table = core_.log().MembersAt(core_.log().tip()).changed != 0;
+  const bool has_table = core_.log().MembersAt(core_.log().tip()).changed_slot != 0;
   return IsVoter() || (has_table && !Doubted());
 }
 
@@ -82,11 +83,11 @@ void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepa
   }
   auto answer = core_.acceptor.OnPrepare(prepare);
   if (auto* promise = std::get_if<paxos::Promise>(&answer)) {
-    hopeful_until_ = core_.now + core_.ElectionTime();
+    hopeful_until_ = core_.now + core_.ElectionTimeout();
     promise->base = core_.base.slot;
     core_.Send(from, std::move(*promise));
   } else if (auto* refuse = std::get_if<paxos::Refuse>(&answer)) {
-    core_.refusal = api::Refusal::kPromisedMore;
+    core_.refusal = api::Refusal::kPromisedHigher;
     core_.Send(from, *refuse);
   }
 }
@@ -118,7 +119,7 @@ void Replica::WeighPromises() {
     candidate_.reset();  // R12: a candidate that has learned of its removal gives way
   } else if (decision.kind == Kind::kAdopt) {
     const std::vector<BlockPtr>& blocks = candidate_->promises().at(decision.node).blocks;
-    if (blocks.empty() || disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
+    if (blocks.empty() || disks_.MayStoreBlock(blocks.back()->slot(), blocks.back()->hash)) {
       BecomeLeader(decision.node);
     } else {
       candidate_.reset();  // the log would not fit on this node's disk
@@ -134,11 +135,11 @@ void Replica::WeighPromises() {
 bool Replica::LearnFromPromise(NodeId node) {
   const std::span<const BlockPtr> blocks = candidate_->DecidedBy(node);
   if (core_.acceptor.Contradicts(blocks) ||
-      !disks_.MayTake(blocks.back()->slot(), blocks.back()->hash)) {
+      !disks_.MayStoreBlock(blocks.back()->slot(), blocks.back()->hash)) {
     return false;
   }
   core_.acceptor.Learn(blocks);
-  core_.FollowMembers();
+  core_.UpdateContacts();
   return true;
 }
 
@@ -151,18 +152,18 @@ void Replica::BecomeLeader(NodeId best) {
   }
   core_.leader.emplace(candidate.ballot(), core_.log().tip());
   leadership_ = {candidate.ballot(), {}, best, core_.log().decided(), core_.log().tip()};
-  leads_since_ = core_.paced_at = core_.now;
+  leads_since_ = core_.last_block_at = core_.now;
   for (const NodeId node : core_.election.peers()) {
     sent_[node] = core_.log().tip();  // followers that have less are brought up below
   }
   for (const auto& [node, promise] : candidate.promises()) {
-    leadership_.promised.push_back(node);
+    leadership_.promised_by.push_back(node);
     if (node != core_.options.self) {
       BringUp(node, promise);
     }
   }
   tries_ = 0;
-  next_stand_ = core_.now + core_.ElectionTime();
+  next_stand_ = core_.now + core_.ElectionTimeout();
   SendHeartbeats();
 }
 
@@ -173,7 +174,7 @@ void Replica::OnAcceptSync(NodeId from, Incarnation incarnation, const paxos::Ac
     return;
   }
   if (Owns(from, incarnation, sync.ballot) && NoteRound(sync.ballot) && !Doubted() &&
-      disks_.MayTake(sync.tip, sync.tip_hash) && core_.log().AllowsTablesIn(sync.blocks) &&
+      disks_.MayStoreBlock(sync.tip, sync.tip_hash) && core_.log().AllowsTablesIn(sync.blocks) &&
       MayIdentify(sync.blocks)) {
     AnswerLeader(from, sync.ballot, core_.acceptor.OnAcceptSync(sync));
   }
@@ -187,14 +188,14 @@ void Replica::OnAccept(NodeId from, Incarnation incarnation, const paxos::Accept
     return;  // This node asks for the block again at a later heartbeat.
   }
   if (Owns(from, incarnation, accept.ballot) && NoteRound(accept.ballot) && !Doubted() &&
-      disks_.MayTake(accept.block->slot(), accept.block->hash) &&
+      disks_.MayStoreBlock(accept.block->slot(), accept.block->hash) &&
       core_.log().AllowsTablesIn({&accept.block, 1}) && MayIdentify({&accept.block, 1})) {
     AnswerLeader(from, accept.ballot, core_.acceptor.OnAccept(accept));
   }
 }
 
 void Replica::AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict verdict) {
-  transfer_.SetInStep(verdict != paxos::Verdict::kBehind);
+  transfer_.SetInSync(verdict != paxos::Verdict::kBehind);
   switch (verdict) {
     case paxos::Verdict::kAccepted:
       ack_to_ = leader;
@@ -215,16 +216,19 @@ void Replica::AnswerLeader(NodeId leader, const Ballot& ballot, paxos::Verdict v
 
 /// Half a heartbeat, or a round trip: the leader's answer may be large, and more Accepts arrive while it
 /// is in transit.
-Micros Replica::RepeatAfter() const { return core_.AtLeast(core_.options.timing.heartbeat / 2); }
+Micros Replica::RepeatAfter() const {
+  return core_.QuorumRttAtLeast(core_.options.timing.heartbeat / 2);
+}
 
 void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
-  const Repetition::Word word = {ballot, std::max(core_.acceptor.matched(), core_.log().decided())};
+  const RetransmitTimer::Position word = {
+      ballot, std::max(core_.acceptor.matched(), core_.log().decided())};
   if (!behind_.IsDue(word, RepeatAfter(), core_.now) ||
-      !transfer_.learner().MaySendBehind(leader)) {
+      !transfer_.block_fetcher().MaySendBehind(leader)) {
     return;
   }
   transfer_.OnBehindSent();
-  behind_.Said(word, RepeatAfter(), core_.now);
+  behind_.OnSent(word, RepeatAfter(), core_.now);
   core_.Send(leader, paxos::Behind{ballot, core_.acceptor.accepted(), core_.acceptor.matched(),
                                    core_.log().decided()});
 }
@@ -234,8 +238,8 @@ void Replica::SayBehind(NodeId leader, const Ballot& ballot) {
 void Replica::OnAccepted(NodeId from, Incarnation incarnation, const paxos::Accepted& accepted) {
   if (core_.leader && accepted.ballot == core_.leader->ballot() &&
       accepted.tip <= core_.log().tip()) {
-    if (accepted.tip > core_.log().decided() && core_.members().Votes(from, incarnation)) {
-      block_quorum_.Answered(from);
+    if (accepted.tip > core_.log().decided() && core_.members().IsVoter(from, incarnation)) {
+      block_quorum_.OnAnswer(from);
     }
     core_.leader->OnAccepted(from, incarnation, accepted.tip);
     resends_.OnAccepted(from, accepted.tip);
@@ -253,7 +257,7 @@ void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Be
   if (behind.accepted != behind.ballot) {
     // An early Behind may have crossed the AcceptSync that answers a late promise. The follower
     // repeats it if not.
-    const bool is_early = core_.now < leads_since_ + core_.ElectionTime();
+    const bool is_early = core_.now < leads_since_ + core_.ElectionTimeout();
     std::size_t missing_bytes = 0;
     for (Slot slot = log.tip(); is_early && slot > behind.decided && slot >= log.first(); --slot) {
       missing_bytes += log.At(slot)->encoded.size();
@@ -273,7 +277,7 @@ void Replica::AnswerDeferredBehinds() {
       // The follower may have fetched blocks meanwhile.
       const paxos::Heartbeat* const last = core_.election.Last(node);
       behind->decided = std::max(behind->decided, last != nullptr ? last->decided : 0);
-      OnBehind(node, core_.LifeOf(node), *behind);
+      OnBehind(node, core_.IncarnationOf(node), *behind);
     }
   }
 }
@@ -341,11 +345,11 @@ void Replica::ProposeForming() {
     return;
   }
   Incarnations all;
-  for (const Member& founder : core_.members().all) {
-    if (!core_.IsThere(founder.id)) {
+  for (const Member& founder : core_.members().entries) {
+    if (!core_.IsConnected(founder.id)) {
       return;
     }
-    all[founder.id] = core_.LifeOf(founder.id);
+    all[founder.id] = core_.IncarnationOf(founder.id);
   }
   // Two messages must agree on who each node is: its heartbeat, and its answer to this ballot. A block
   // that names somebody else would cost the node its vote, and two nodes their cluster.
@@ -364,7 +368,7 @@ void Replica::ProposeForming() {
 
 void Replica::ProposeFloor() {
   // Reads wait for a block that a later leader adopts (R9), so a majority must have space for this one.
-  if (core_.Formed() && !NextBlockHas(core_, core_.options.floor) &&
+  if (core_.IsFormed() && !NextBlockHasVersion(core_, core_.options.floor) &&
       core_.acceptor.accepted() == core_.leader->ballot() && !changes_.InFlight() &&
       disks_.MayUseReserve()) {
     core_.acceptor.Extend(Seal(UpgradingRequests(core_, core_.options.floor, {})));
@@ -374,13 +378,13 @@ void Replica::ProposeFloor() {
 
 void Replica::ProposeReadmission() {
   const paxos::Log& log = core_.log();
-  if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
+  if (!core_.IsFormed() || core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
   if (log.HasUndecidedChange()) {
     return;  // R12: one change at a time
   }
-  for (const NodeId node : core_.Forgetful()) {
+  for (const NodeId node : core_.VotersToReadmit()) {
     const Incarnation now = core_.election.IncarnationOf(node);
     // R7: readmit only a node that has durably accepted this leader's log, in its ballot, up to the
     // decided slot: a block that its old incarnation voted for is in that log or was never decided.
@@ -411,9 +415,9 @@ void Replica::AskAll() {
   // A node that is to be readmitted needs all decided blocks (R7), so all nodes are asked at once.
   // A lone voter waits for no answer, and so asks its learners at once.
   const std::size_t others = std::max<std::size_t>(paxos::QuorumSize(core_.members()) - 1, 1);
-  const std::size_t enough = core_.Forgetful().empty() ? others : std::size_t{kMaxNodes};
-  block_quorum_.Begin(enough);
-  probe_quorum_.Begin(enough);
+  const std::size_t enough = core_.VotersToReadmit().empty() ? others : std::size_t{kMaxNodes};
+  block_quorum_.Reset(enough);
+  probe_quorum_.Reset(enough);
   SpreadBlocks();
   if (core_.leader->ProbeUnderWay() && core_.leader->probe() == probe_at_tick_) {
     SpreadProbe();  // retransmission: the last one may have been lost
@@ -427,7 +431,7 @@ void Replica::AskAll() {
 void Replica::SpreadProbe() {
   const bool few = requests_.reads().size() <= kFewRequests;
   for (const NodeId node : core_.election.peers()) {
-    if (core_.election.Heard(node, core_.now) && (!few || probe_quorum_.Asks(node))) {
+    if (core_.election.Heard(node, core_.now) && (!few || probe_quorum_.ShouldAsk(node))) {
       core_.SendEarly(
           node, paxos::Probe{core_.leader->ballot(), core_.leader->probe(), requests_.renewed()});
     }
@@ -444,8 +448,8 @@ void Replica::SpreadBlocks() {
     }
     Slot& sent = sent_[node];
     // Blocks that are held back must still be in memory when they are sent.
-    if (few && log.tip() - sent <= core_.options.recent_blocks / 8 && !block_quorum_.Asks(node) &&
-        !IsWatched(node)) {
+    if (few && log.tip() - sent <= core_.options.recent_blocks / 8 &&
+        !block_quorum_.ShouldAsk(node) && !IsWatched(node)) {
       continue;
     }
     for (Slot slot = std::max(sent + 1, log.first());
@@ -477,7 +481,7 @@ void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& 
   if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
       !Doubted()) {
     requests_.lease_times().Vouch(probe.renewed);
-    core_.SendPastBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
+    core_.SendAheadOfBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
   } else {
     core_.refusal = api::Refusal::kOtherBallot;
   }
@@ -488,8 +492,8 @@ void Replica::OnProbeAck(NodeId from, Incarnation incarnation, const paxos::Prob
       ack.number != core_.leader->probe()) {
     return;
   }
-  if (from != core_.options.self && core_.members().Votes(from, incarnation)) {
-    probe_quorum_.Answered(from);
+  if (from != core_.options.self && core_.members().IsVoter(from, incarnation)) {
+    probe_quorum_.OnAnswer(from);
   }
   if (core_.leader->OnProbeAck(from, incarnation, ack.number, core_.log())) {
     requests_.reads().EndRound();

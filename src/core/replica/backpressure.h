@@ -15,7 +15,7 @@ namespace cairn::replica {
 class Backpressure {
  public:
   /// A node counts as hung once background work has blocked it for this long.
-  static constexpr Micros kHungAfter = 15 * kSecond;
+  static constexpr Micros kHungTimeout = 15 * kSecond;
 
   /// `core` is not owned.
   explicit Backpressure(const Core& core) : core_(core), updated_at_(core.now) {}
@@ -36,7 +36,7 @@ class Backpressure {
     return is_flush_behind_ || (CountUnapplied() > 0 && core_.machine->MayWait());
   }
   /// R8: a hung node must not lead, because the others could continue without it.
-  [[nodiscard]] bool IsHung() const { return current_wait_ >= kHungAfter; }
+  [[nodiscard]] bool IsHung() const { return current_wait_ >= kHungTimeout; }
   [[nodiscard]] Micros current_wait() const { return current_wait_; }
   [[nodiscard]] Micros total_wait() const { return total_wait_; }
 

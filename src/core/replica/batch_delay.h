@@ -18,91 +18,91 @@
 namespace cairn::replica {
 
 /// Skips exponentially more opportunities to try something while the attempts are futile.
-class Attempts {
+class AttemptBackoff {
  public:
   /// Call it once per opportunity.
-  [[nodiscard]] bool Due() {
-    if (skip_ > 0) {
-      --skip_;
+  [[nodiscard]] bool ShouldTry() {
+    if (skips_left_ > 0) {
+      --skips_left_;
       return false;
     }
     return true;
   }
-  void Note(bool in_vain) {
-    misses_ = in_vain ? std::min(2 * misses_ + 1, kMostMisses) : 0;
-    skip_ = misses_;
+  void Record(bool was_futile) {
+    backoff_ = was_futile ? std::min(2 * backoff_ + 1, kMaxSkips) : 0;
+    skips_left_ = backoff_;
   }
 
  private:
-  static constexpr std::size_t kMostMisses = 255;
+  static constexpr std::size_t kMaxSkips = 255;
 
-  std::size_t misses_ = 0;
-  std::size_t skip_ = 0;
+  std::size_t backoff_ = 0;
+  std::size_t skips_left_ = 0;
 };
 
 class BatchDelay {
  public:
   /// Records a decision. `open_requests` includes the requests that were just decided.
-  void Decided(std::size_t open) {
-    if (returns_.Due()) {
-      goal_ = std::min(open, kEnough);
-      until_ = 0;
+  void OnDecided(std::size_t open_requests) {
+    if (return_backoff_.ShouldTry()) {
+      target_ = std::min(open_requests, kFullBatch);
+      deadline_ = 0;
     }
   }
   /// Call it before ShouldWait. The first call after a decision starts the wait, because the
   /// answers have been sent by then.
   void Advance(Micros now) {
-    if (until_ == 0) {
-      until_ = now + kLongest;
+    if (deadline_ == 0) {
+      deadline_ = now + kMaxDelay;
     }
     now_ = now;
   }
-  [[nodiscard]] bool Holds(std::size_t queued) const {
-    return goal_ > 1 ? queued < goal_ && now_ < until_
-                     : paces_ && queued < kEnough && now_ < sealed_at_ + kLongest;
+  [[nodiscard]] bool ShouldWait(std::size_t queued) const {
+    return target_ > 1 ? queued < target_ && now_ < deadline_
+                       : is_pacing_ && queued < kFullBatch && now_ < sealed_at_ + kMaxDelay;
   }
   /// Records that a block is sealed while `queued` requests are in the queue.
-  void Seal(std::size_t queued) {
-    if (goal_ > 1) {
-      returns_.Note(2 * queued < goal_);
-    } else if (paces_) {
-      intervals_.Note(queued == 1);
+  void OnSeal(std::size_t queued) {
+    if (target_ > 1) {
+      return_backoff_.Record(2 * queued < target_);
+    } else if (is_pacing_) {
+      pacing_backoff_.Record(queued == 1);
     }
-    Count(queued);
-    goal_ = 0;
+    UpdateRate(queued);
+    target_ = 0;
     sealed_at_ = now_;
-    paces_ = often_ && intervals_.Due();
+    is_pacing_ = is_rate_high_ && pacing_backoff_.ShouldTry();
   }
 
  private:
   /// With this many requests in a block, the cost per request is low enough not to wait for more.
-  static constexpr std::size_t kEnough = 64;
+  static constexpr std::size_t kFullBatch = 64;
   /// Microseconds. A nearby client needs a fraction of this, and a futile wait does little harm.
-  static constexpr Micros kLongest = 1'000;
-  static constexpr Micros kCountTime = 20 * kLongest;
+  static constexpr Micros kMaxDelay = 1'000;
+  static constexpr Micros kRateWindow = 20 * kMaxDelay;
 
-  void Count(std::size_t requests) {
-    count_ += requests;
-    const Micros time = now_ - count_since_;
-    if (time >= kCountTime) {
-      often_ = 2 * kLongest * static_cast<Micros>(count_) > 3 * time;
-      count_ = 0;
-      count_since_ = now_;
+  void UpdateRate(std::size_t requests) {
+    window_requests_ += requests;
+    const Micros time = now_ - window_start_;
+    if (time >= kRateWindow) {
+      is_rate_high_ = 2 * kMaxDelay * static_cast<Micros>(window_requests_) > 3 * time;
+      window_requests_ = 0;
+      window_start_ = now_;
     }
   }
 
   Micros now_ = 0;
 
-  Attempts returns_;
-  std::size_t goal_ = 0;  // Requests expected back; 0 and 1 mean no wait.
-  Micros until_ = 0;      // 0 until the wait for returning clients begins.
+  AttemptBackoff return_backoff_;
+  std::size_t target_ = 0;  // Requests expected back; 0 and 1 mean no wait.
+  Micros deadline_ = 0;     // 0 until the wait for returning clients begins.
 
-  Attempts intervals_;
-  bool paces_ = false;
+  AttemptBackoff pacing_backoff_;
+  bool is_pacing_ = false;
   Micros sealed_at_ = 0;
-  bool often_ = false;     // More than 1.5 requests per kMaxDelay.
-  std::size_t count_ = 0;  // Requests sealed since window_start_.
-  Micros count_since_ = 0;
+  bool is_rate_high_ = false;        // More than 1.5 requests per kMaxDelay.
+  std::size_t window_requests_ = 0;  // Requests sealed since window_start_.
+  Micros window_start_ = 0;
 };
 
 }  // namespace cairn::replica

@@ -13,16 +13,16 @@ namespace cairn::replica {
 namespace {
 
 // Limits the requests that one tick forwards or expires, to keep turns short.
-constexpr std::size_t kMostATick = 4096;
+constexpr std::size_t kMaxRequestsPerTick = 4096;
 // The time between two polls of the leases, and how many leases and keys one poll may expire.
-constexpr Micros kLeaseLook = kSecond / 10;
-constexpr std::size_t kMostEnded = 16'384;
+constexpr Micros kLeasePollInterval = kSecond / 10;
+constexpr std::size_t kMaxExpiredPerPoll = 16'384;
 // A revoke scans the state for the lease's keys. This cost limits a block to 256 revokes.
-constexpr std::size_t kEndLoad = 4096;
+constexpr std::size_t kRevokeCostBytes = 4096;
 // Every turn polls all open admin calls.
-constexpr std::size_t kMostOfAdmins = 64;
+constexpr std::size_t kMaxAdminCalls = 64;
 
-using api::AnswerOf;
+using api::AnswerFromStatus;
 
 }  // namespace
 
@@ -31,7 +31,7 @@ using api::AnswerOf;
 void ClientRequests::Submit(Token token, Request request) {
   Status status = api::CheckRequest(request);
   if (status.ok()) {
-    status = CheckVersion(request, core_.options.speaks);
+    status = CheckVersion(request, core_.options.supported_version);
   }
   Enqueue(token, std::move(status), {true, std::move(request), core_.now, core_.now, 0, 0});
 }
@@ -59,11 +59,11 @@ void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request)
   if (status.ok()) {
     // A client that gets kUnavailable from a removed node tries another node.
     status = core_.RemovedAt() != 0 ? Status::Unavailable(api::Describe(situation_()))
-                                    : CheckRoom(waiting_.load(), request.request.author);
+                                    : CheckQueueCapacity(waiting_.load(), request.request.author);
   }
   waiting_.Add(token, std::move(request));
   if (!status.ok()) {
-    AnswerLocal(token, AnswerOf(status));
+    AnswerLocal(token, AnswerFromStatus(status));
     return;
   }
   if (known_leader_ != 0) {
@@ -71,7 +71,7 @@ void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request)
   }
 }
 
-void ClientRequests::Follow(NodeId leader, const Ballot& ballot) {
+void ClientRequests::FollowLeader(NodeId leader, const Ballot& ballot) {
   if (leader != known_leader_ || ballot != known_ballot_) {
     known_leader_ = leader;
     known_ballot_ = ballot;
@@ -79,7 +79,7 @@ void ClientRequests::Follow(NodeId leader, const Ballot& ballot) {
   }
   if (leader != 0) {
     std::size_t bytes = 0;
-    for (const Token token : waiting_.Parked(kMostATick)) {
+    for (const Token token : waiting_.Parked(kMaxRequestsPerTick)) {
       const Request& request = waiting_.Find(token)->request;
       bytes += kBesideValue + request.key.size() + request.value.size();
       Forward(token);
@@ -94,7 +94,7 @@ void ClientRequests::Forward(Token token) {
   const WaitingRequest& waiting = *waiting_.Find(token);
   waiting_.HandTo(token, known_leader_);
   if (known_leader_ != core_.options.self) {
-    last_asked_ = known_leader_;
+    last_forwarded_to_ = known_leader_;
     if (waiting.is_write) {
       if (!waiting_.JoinEqualWrite(token)) {
         core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
@@ -103,7 +103,7 @@ void ClientRequests::Forward(Token token) {
       core_.SendEarly(
           known_leader_,
           ForwardRead{token, waiting.request.key, waiting.lease, waiting.request.author,
-                      waiting.manage, is_doubted_() ? Ballot{} : core_.acceptor.promised()});
+                      waiting.manage, is_suspected_() ? Ballot{} : core_.acceptor.promised()});
     }
   } else if (!core_.leader) {
     Requeue({core_.options.self, token});  // this node stopped leading since the last tick
@@ -121,11 +121,10 @@ void ClientRequests::Forward(Token token) {
 
 void ClientRequests::Requeue(const Origin& origin) {
   if (origin.node != core_.options.self) {
-    core_.Send(
-        origin.node,
-        ForwardAnswer{origin.token,
-                      AnswerOf(Status::Unavailable("node " + std::to_string(core_.options.self) +
-                                                   " does not lead"))});
+    core_.Send(origin.node,
+               ForwardAnswer{origin.token, AnswerFromStatus(Status::Unavailable(
+                                               "node " + std::to_string(core_.options.self) +
+                                               " does not lead"))});
     return;
   }
   if (waiting_.Find(origin.token) != nullptr) {
@@ -142,19 +141,19 @@ void ClientRequests::OnForwardAnswer(const ForwardAnswer& forward) {
     Requeue({core_.options.self, forward.token});  // It was certainly not applied, so retry.
   } else {
     for (const Token repeat : waiting_.RepeatsOf(forward.token)) {
-      Settle(repeat, forward.answer);
+      OnLeaderAnswer(repeat, forward.answer);
     }
-    Settle(forward.token, forward.answer);
+    OnLeaderAnswer(forward.token, forward.answer);
   }
 }
 
-void ClientRequests::Settle(Token token, api::Answer answer) {
+void ClientRequests::OnLeaderAnswer(Token token, api::Answer answer) {
   const WaitingRequest& waiting = *waiting_.Find(token);
   const bool did_nothing = answer.code == Code::kFull || answer.code == Code::kUnavailable ||
                            answer.code == Code::kUnknownOutcome || answer.code == Code::kDenied ||
                            (answer.code == Code::kUsage && answer.slot == 0);
   if (did_nothing && waiting.is_write && waiting.in_play > 1) {
-    answer = Refusal(true);  // another leader may still have it in a block
+    answer = UnavailableAnswer(true);  // another leader may still have it in a block
   }
   AnswerLocal(token, std::move(answer));
 }
@@ -165,32 +164,34 @@ void ClientRequests::AnswerLocal(Token token, api::Answer answer) {
   core_.effects.answers.push_back({token, std::move(answer)});
 }
 
-NodeId ClientRequests::GiveUpWaiting() {
+NodeId ClientRequests::ExpireWaiting() {
   const bool removed = core_.RemovedAt() != 0;
   std::vector<Token> tokens = waiting_.Overdue(core_.now, removed ? 0 : core_.options.timing.park,
-                                               core_.options.timing.expire, kMostATick);
+                                               core_.options.timing.expire, kMaxRequestsPerTick);
   if (removed && tokens.empty()) {
     // A removed node would never receive the answer to the call that removed it.
     for (const auto& [token, waiting] : waiting_.all()) {
-      if (waiting.manage && tokens.size() < kMostATick) {
+      if (waiting.manage && tokens.size() < kMaxRequestsPerTick) {
         tokens.push_back(token);
       }
     }
   }
-  NodeId silent = 0;
+  NodeId silent_leader = 0;
   for (const Token token : tokens) {
     const WaitingRequest& waiting = *waiting_.Find(token);
-    silent = waiting.in_play > 0 && waiting.handed_to != core_.options.self ? last_asked_ : silent;
-    AnswerLocal(token, Refusal(waiting.is_write && waiting.in_play > 0));
+    silent_leader = waiting.in_play > 0 && waiting.handed_to != core_.options.self
+                        ? last_forwarded_to_
+                        : silent_leader;
+    AnswerLocal(token, UnavailableAnswer(waiting.is_write && waiting.in_play > 0));
   }
-  return silent;
+  return silent_leader;
 }
 
-api::Answer ClientRequests::Refusal(bool maybe_applied) const {
-  const std::string why = api::Describe(situation_());
-  return AnswerOf(maybe_applied
-                      ? Status::Unknown(why + "; the request was on its way and may be applied")
-                      : Status::Unavailable(why));
+api::Answer ClientRequests::UnavailableAnswer(bool maybe_applied) const {
+  const std::string reason = api::Describe(situation_());
+  return AnswerFromStatus(
+      maybe_applied ? Status::Unknown(reason + "; the request was on its way and may be applied")
+                    : Status::Unavailable(reason));
 }
 
 // --- at the leader
@@ -212,9 +213,10 @@ void ClientRequests::OnForwardRead(NodeId from, Incarnation incarnation,
   const Origin origin{from, forward.token};
   if (!core_.leader) {
     Requeue(origin);
-  } else if (const Status room = CheckRoom(reads_.load(), forward.author); !room.ok()) {
-    Reject(origin, room);
-  } else if (!forward.lease && !forward.manage && core_.Formed() &&
+  } else if (const Status capacity = CheckQueueCapacity(reads_.load(), forward.author);
+             !capacity.ok()) {
+    Reject(origin, capacity);
+  } else if (!forward.lease && !forward.manage && core_.IsFormed() &&
              core_.leader->IsConfirmedBy(from, incarnation, forward.promised, core_.log())) {
     reads_.AddConfirmed({origin, forward.key, core_.now, {}, forward.author},
                         core_.log().decided());
@@ -226,14 +228,15 @@ void ClientRequests::OnForwardRead(NodeId from, Incarnation incarnation,
 void ClientRequests::Propose(const Origin& origin, const Request& request) {
   if (!core_.leader) {
     Requeue(origin);
-  } else if (const Status room = CheckRoom(proposals_.load(), request.author); !room.ok()) {
+  } else if (const Status capacity = CheckQueueCapacity(proposals_.load(), request.author);
+             !capacity.ok()) {
     // Reject rather than requeue, or all such requests would come back with the next tick.
-    Reject(origin, room);
+    Reject(origin, capacity);
   } else if (request.session_base > core_.log().tip()) {
     // R10: the client knows a slot that this chain has not reached, or that a recovery of the
     // cluster has lost. With that slot, the eviction of its session would go undetected. The answer
     // names a slot with which the client may retry.
-    api::Answer answer = AnswerOf(
+    api::Answer answer = AnswerFromStatus(
         Status::Unavailable("the client knows slot " + std::to_string(request.session_base) +
                             " as decided, and the chain of node " +
                             std::to_string(core_.options.self) + " ends before it"));
@@ -242,11 +245,11 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
   } else if (const auto outcome =
                  core_.machine->Recall(request.client, request.sequence, request.author)) {
     Reply(origin, OutcomeAnswer(request, *outcome));  // R10: a retry gets the first answer
-  } else if (const ClusterVersion needed = VersionNeeded(request);
-             needed > core_.options.floor && !NextBlockHas(core_, needed)) {
+  } else if (const ClusterVersion needed = RequiredVersion(request);
+             needed > core_.options.floor && !NextBlockHasVersion(core_, needed)) {
     Reject(origin, CheckVersion(request, core_.machine->version()));
-  } else if (!disks_.RoomForWrites() && !MayUseReserve(request)) {
-    Reject(origin, FullDisks());
+  } else if (!disks_.HasSpaceForWrites() && !MayUseReserve(request)) {
+    Reject(origin, FullDisksError());
   } else if (!core_.machine->HasRoomFor(request, core_.BlockTime())) {
     // Applying the request would refuse it too; refusing it here saves a block.
     Reject(origin, Status::Full(api::DescribeOutcome(Code::kFull)));
@@ -256,18 +259,20 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
 }
 
 std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
-  CAIRN_CHECK(queued(), "a block has requests");
-  batch_delay_.Seal(proposals_.queue_size());
+  CAIRN_CHECK(HasQueuedWrites(), "a block has requests");
+  batch_delay_.OnSeal(proposals_.queue_size());
   const auto load = [&leases = core_.machine->leases()](const Request& request) {
     const auto end = request.op == Op::kRevoke ? api::DecodeRevoke(request.value) : std::nullopt;
-    return end && leases.Has(end->id) ? kEndLoad + leases.all().at(end->id).keys * kBesideValue
-                                      : api::LoadOf(request);
+    return end && leases.Has(end->id)
+               ? kRevokeCostBytes + leases.all().at(end->id).keys * kBesideValue
+               : api::ApplyCost(request);
   };
   std::vector<Request> batch = proposals_.TakeBatch(slot, core_.options.max_block_requests,
                                                     core_.options.max_block_bytes, load);
-  for (const auto& [request, why] : lease_rights_.Sift(&batch, core_.log(), *core_.machine)) {
+  for (const auto& [request, reason] :
+       lease_rights_.RemoveDenied(&batch, core_.log(), *core_.machine)) {
     for (const Origin& origin : proposals_.Finish(request.client, request.sequence)) {
-      Reject(origin, why);
+      Reject(origin, reason);
     }
   }
   return batch;
@@ -301,18 +306,18 @@ api::Answer ClientRequests::OutcomeAnswer(const Request& request,
 void ClientRequests::Reply(const Origin& origin, api::Answer answer) {
   if (origin.node != core_.options.self) {
     answer.leader = core_.options.self;
-    core_.SendPastBlocks(origin.node, ForwardAnswer{origin.token, std::move(answer)});
+    core_.SendAheadOfBlocks(origin.node, ForwardAnswer{origin.token, std::move(answer)});
   } else if (waiting_.Find(origin.token) != nullptr) {
-    Settle(origin.token, std::move(answer));
+    OnLeaderAnswer(origin.token, std::move(answer));
   }
 }
 
-void ClientRequests::Reject(const Origin& origin, const Status& why) {
-  Reply(origin, AnswerOf(why));
+void ClientRequests::Reject(const Origin& origin, const Status& reason) {
+  Reply(origin, AnswerFromStatus(reason));
 }
 
-Status ClientRequests::CheckRoom(const QueueLoad& load, const Author& author) const {
-  return load.HasRoomFor(author)
+Status ClientRequests::CheckQueueCapacity(const QueueLoad& load, const Author& author) const {
+  return load.HasCapacityFor(author)
              ? Status::Ok()
              : Status::Unavailable("node " + std::to_string(core_.options.self) +
                                    " has too many requests " +
@@ -326,11 +331,12 @@ bool ClientRequests::MayUseReserve(const Request& request) const {
   return disks_.MayUseReserve() && (core_.machine->paused() || FreesSpace(request, *core_.machine));
 }
 
-Status ClientRequests::FullDisks() const {
+Status ClientRequests::FullDisksError() const {
   const api::FullDisks full = situation_().full;
-  const bool has_way_out = disks_.MayUseReserve() && full.effect != api::FullDisks::Effect::kStuck;
+  const bool can_free_space =
+      disks_.MayUseReserve() && full.effect != api::FullDisks::Effect::kStuck;
   return Status::Full(api::Describe(full) +
-                      (has_way_out ? ". To free space, delete keys and run `cairn prune`" : ""));
+                      (can_free_space ? ". To free space, delete keys and run `cairn prune`" : ""));
 }
 
 void ClientRequests::BeginRound() {
@@ -352,16 +358,17 @@ void ClientRequests::BeginRound() {
   lease_times_.Vouch(renewed_);
 }
 
-void ClientRequests::LookAtLeases() {
-  if (core_.now < next_lease_look_) {
+void ClientRequests::PollLeases() {
+  if (core_.now < next_lease_poll_at_) {
     return;
   }
-  next_lease_look_ = core_.now + kLeaseLook;
+  next_lease_poll_at_ = core_.now + kLeasePollInterval;
   // Client writes wait behind these revokes, so a long queue lowers the budget, but never to 0.
-  const std::size_t most = kMostEnded - std::min(proposals_.queue_size(), kMostEnded - 64);
-  const bool may_seal = disks_.RoomForWrites() || disks_.MayUseReserve();
-  for (const api::LeaseEnd& end :
-       lease_times_.Look(may_seal && !core_.machine->paused() ? most : 0)) {
+  const std::size_t budget =
+      kMaxExpiredPerPoll - std::min(proposals_.queue_size(), kMaxExpiredPerPoll - 64);
+  const bool may_seal = disks_.HasSpaceForWrites() || disks_.MayUseReserve();
+  for (const api::LeaseRevoke& end :
+       lease_times_.CollectExpired(may_seal && !core_.machine->paused() ? budget : 0)) {
     // Nobody waits for an answer: no client has the token 0 at this node.
     proposals_.Add({core_.options.self, 0},
                    {0, end.id, 0, 0, Op::kRevoke, {}, api::EncodeRevoke(end)});
@@ -377,41 +384,42 @@ void ClientRequests::OnStopLeading() {
   for (const Origin& origin : reads_.Clear()) {
     Requeue(origin);
   }
-  for (const Reads::Pending& call : std::exchange(of_admins_, {})) {
+  for (const Reads::Pending& call : std::exchange(admin_calls_, {})) {
     Requeue(call.origin);
   }
 }
 
-void ClientRequests::RefuseWritesForWantOfRoom() {
-  const auto stays = [this](const Request& request) { return MayUseReserve(request); };
-  for (const Origin& origin : proposals_.ClearQueue(stays)) {
-    Reject(origin, FullDisks());
+void ClientRequests::RefuseWritesOnFullDisks() {
+  const auto should_keep = [this](const Request& request) { return MayUseReserve(request); };
+  for (const Origin& origin : proposals_.ClearQueue(should_keep)) {
+    Reject(origin, FullDisksError());
   }
-  lease_times_.Withdraw([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });
+  lease_times_.WithdrawRevokes([this](api::LeaseId id) { return proposals_.IsOpen(0, id); });
 }
 
-void ClientRequests::RefuseReadsForWantOfRoom() {
+void ClientRequests::RefuseReadsOnFullDisks() {
   for (const Origin& origin : reads_.Clear()) {
-    Reject(origin, FullDisks());
+    Reject(origin, FullDisksError());
   }
 }
 
-bool ClientRequests::TakesAnswers(NodeId node) const {
-  const auto room = answer_room_.find(node);
-  return room == answer_room_.end() || room->second > 0;
+bool ClientRequests::HasAnswerCapacity(NodeId node) const {
+  const auto capacity = answer_capacity_.find(node);
+  return capacity == answer_capacity_.end() || capacity->second > 0;
 }
 
 void ClientRequests::ServeReads() {
-  const auto takes = [this](NodeId node) { return TakesAnswers(node); };
-  for (std::size_t made = 0; made < kBytesATurn && !core_.machine->paused();) {
-    const std::optional<Reads::Pending> read = reads_.TakeReady(core_.machine->applied(), takes);
+  const auto has_capacity = [this](NodeId node) { return HasAnswerCapacity(node); };
+  for (std::size_t answer_bytes = 0; answer_bytes < kBytesATurn && !core_.machine->paused();) {
+    const std::optional<Reads::Pending> read =
+        reads_.TakeReady(core_.machine->applied(), has_capacity);
     if (!read) {
       return;
     }
     if (read->manage) {
-      made += kBesideValue;
-      if (of_admins_.size() < kMostOfAdmins) {
-        of_admins_.push_back(*read);
+      answer_bytes += kBesideValue;
+      if (admin_calls_.size() < kMaxAdminCalls) {
+        admin_calls_.push_back(*read);
       } else {
         Reject(read->origin,
                Status::Unavailable("too many admin commands are open: try again in a moment"));
@@ -430,21 +438,22 @@ void ClientRequests::ServeReads() {
     answer.slot = core_.machine->applied();
     answer.revision = core_.machine->revision();
     const std::size_t bytes = kBesideValue + answer.value.size();
-    made += bytes;
-    if (const auto room = answer_room_.find(read->origin.node); room != answer_room_.end()) {
-      room->second -= std::min(room->second, bytes);
+    answer_bytes += bytes;
+    if (const auto capacity = answer_capacity_.find(read->origin.node);
+        capacity != answer_capacity_.end()) {
+      capacity->second -= std::min(capacity->second, bytes);
     }
     Reply(read->origin, std::move(answer));
   }
 }
 
-void ClientRequests::ServeAdmins(
-    const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue) {
-  std::erase_if(of_admins_, [&](const Reads::Pending& call) {
+void ClientRequests::ServeAdminCalls(
+    const std::function<std::optional<api::Answer>(const Reads::Pending&)>& handler) {
+  std::erase_if(admin_calls_, [&](const Reads::Pending& call) {
     if (core_.now - call.since >= core_.options.timing.expire) {
       return true;  // The client's node has already expired the call.
     }
-    std::optional<api::Answer> answer = pursue(call);
+    std::optional<api::Answer> answer = handler(call);
     if (answer) {
       Reply(call.origin, *answer);
     }
@@ -454,10 +463,10 @@ void ClientRequests::ServeAdmins(
 
 bool ClientRequests::HasReadyRead() const {
   return reads_.HasReady(core_.machine->applied(),
-                         [this](NodeId node) { return TakesAnswers(node); });
+                         [this](NodeId node) { return HasAnswerCapacity(node); });
 }
 
-std::vector<api::QueueEntry> ClientRequests::Queue() const {
+std::vector<api::QueueEntry> ClientRequests::DescribeQueue() const {
   std::vector<api::QueueEntry> entries = proposals_.Describe();
   for (const auto& [token, waiting] : waiting_.all()) {
     if (waiting.handed_to == core_.options.self && waiting.is_write) {

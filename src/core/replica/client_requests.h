@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "api/answer.h"
-#include "api/situation.h"
+#include "api/node_condition.h"
 #include "api/status_report.h"
 #include "core/replica/batch_delay.h"
 #include "core/replica/core.h"
@@ -29,12 +29,12 @@ class ClientRequests {
   /// `is_suspected` returns true while a peer suspects this node's disk, in which case the node
   /// must not confirm reads (R7).
   ClientRequests(
-      Core& core, const Disks& disks, std::function<api::Situation()> situation,
-      std::function<bool()> is_doubted = [] { return false; })
+      Core& core, const Disks& disks, std::function<api::NodeCondition()> situation,
+      std::function<bool()> is_suspected = [] { return false; })
       : core_(core),
         disks_(disks),
         situation_(std::move(situation)),
-        is_doubted_(std::move(is_doubted)) {}
+        is_suspected_(std::move(is_suspected)) {}
 
   // At the node to which the client is connected. Each request needs a new token.
 
@@ -45,11 +45,11 @@ class ClientRequests {
   void AskLease(Token token, const api::LeaseCall& lease, const Author& author);
   void Manage(Token token, const api::ManageCall& call, const Author& author);
   /// Records the current leader (0 if none) and forwards waiting requests to it.
-  void Follow(NodeId leader, const Ballot& ballot);
+  void FollowLeader(NodeId leader, const Ballot& ballot);
   void OnForwardAnswer(const ForwardAnswer& forward);
   /// Refuses requests that have waited too long. Returns the leader that left one of them
   /// unanswered, or 0.
-  NodeId GiveUpWaiting();
+  NodeId ExpireWaiting();
 
   // At the leader.
 
@@ -62,12 +62,12 @@ class ClientRequests {
   /// Returns the requests that are not in a block to the nodes that sent them.
   void OnStopLeading();
   /// These refuse the queued writes that may not use the reserve, or all reads, with kFull.
-  void RefuseWritesForWantOfRoom();
-  void RefuseReadsForWantOfRoom();
+  void RefuseWritesOnFullDisks();
+  void RefuseReadsOnFullDisks();
 
-  [[nodiscard]] bool queued() const { return proposals_.queued(); }
+  [[nodiscard]] bool HasQueuedWrites() const { return proposals_.queued(); }
   /// Whether the leader waits for more writes before it seals the block.
-  [[nodiscard]] bool IsBatching() const { return batch_delay_.Holds(proposals_.queue_size()); }
+  [[nodiscard]] bool IsBatching() const { return batch_delay_.ShouldWait(proposals_.queue_size()); }
   /// Dequeues the requests for the block at `slot`. The result is empty if all of them were denied.
   /// Requires: HasQueuedWrites().
   std::vector<Request> TakeBatch(Slot slot);
@@ -83,8 +83,9 @@ class ClientRequests {
   [[nodiscard]] bool HasReadyRead() const;
   /// Calls `handler` for each admin call that a quorum round has confirmed. A call stays open until
   /// the handler returns its answer or the call expires.
-  void ServeAdmins(const std::function<std::optional<api::Answer>(const Reads::Pending&)>& pursue);
-  void SetAnswerRoom(NodeId node, std::size_t bytes) { answer_room_[node] = bytes; }
+  void ServeAdminCalls(
+      const std::function<std::optional<api::Answer>(const Reads::Pending&)>& handler);
+  void SetAnswerCapacity(NodeId node, std::size_t bytes) { answer_capacity_[node] = bytes; }
 
   [[nodiscard]] LeaseTimes& lease_times() { return lease_times_; }
   /// Begins a quorum round for the waiting reads, and records the keep-alives among them.
@@ -92,21 +93,21 @@ class ClientRequests {
   /// Returns the leases that the last round keeps alive.
   [[nodiscard]] const std::vector<api::LeaseId>& renewed() const { return renewed_; }
   /// Starts the timers of new leases. A leader also queues a revoke for each expired lease.
-  void LookAtLeases();
+  void PollLeases();
 
   void Advance() {
     batch_delay_.Advance(core_.now);
     lease_times_.Advance();
   }
   /// Call it before newly decided blocks are applied.
-  void OnDecided() { batch_delay_.Decided(proposals_.size()); }
+  void OnDecided() { batch_delay_.OnDecided(proposals_.size()); }
 
   [[nodiscard]] bool empty() const {
     return waiting_.size() == 0 && proposals_.size() == 0 && reads_.size() == 0 &&
-           of_admins_.empty();
+           admin_calls_.empty();
   }
   /// Lists the pending requests for the console's printQueue command.
-  [[nodiscard]] std::vector<api::QueueEntry> Queue() const;
+  [[nodiscard]] std::vector<api::QueueEntry> DescribeQueue() const;
 
  private:
   void Enqueue(Token token, Status status, WaitingRequest request);
@@ -116,35 +117,35 @@ class ClientRequests {
   void Reply(const Origin& origin, api::Answer answer);
   [[nodiscard]] api::Answer OutcomeAnswer(const Request& request, const kv::Outcome& outcome) const;
   /// Handles the current or a former leader's answer to a request of a local client.
-  void Settle(Token token, api::Answer answer);
+  void OnLeaderAnswer(Token token, api::Answer answer);
   void AnswerLocal(Token token, api::Answer answer);
-  [[nodiscard]] api::Answer Refusal(bool maybe_applied) const;
-  void Reject(const Origin& origin, const Status& why);
+  [[nodiscard]] api::Answer UnavailableAnswer(bool maybe_applied) const;
+  void Reject(const Origin& origin, const Status& reason);
   /// Returns kUnavailable if the queue has no capacity for another request of this author.
-  [[nodiscard]] Status CheckRoom(const QueueLoad& load, const Author& author) const;
+  [[nodiscard]] Status CheckQueueCapacity(const QueueLoad& load, const Author& author) const;
   /// Whether the request may be written to the disk reserve because it frees space.
   [[nodiscard]] bool MayUseReserve(const Request& request) const;
-  [[nodiscard]] Status FullDisks() const;
-  [[nodiscard]] bool TakesAnswers(NodeId node) const;
+  [[nodiscard]] Status FullDisksError() const;
+  [[nodiscard]] bool HasAnswerCapacity(NodeId node) const;
 
   Core& core_;
   const Disks& disks_;
-  std::function<api::Situation()> situation_;
-  std::function<bool()> is_doubted_;
+  std::function<api::NodeCondition()> situation_;
+  std::function<bool()> is_suspected_;
   Waiting waiting_;
   Proposals proposals_;
   Reads reads_;
-  std::vector<Reads::Pending> of_admins_;
+  std::vector<Reads::Pending> admin_calls_;
   LeaseTimes lease_times_{core_};
   std::vector<api::LeaseId> renewed_;
   LeaseRights lease_rights_;
-  Micros next_lease_look_ = 0;
+  Micros next_lease_poll_at_ = 0;
   bool requires_authors_ = false;
   BatchDelay batch_delay_;
-  std::map<NodeId, std::size_t> answer_room_;
-  NodeId known_leader_ = 0;  // Requests are forwarded to this node.
-  NodeId last_asked_ = 0;    // Never this node.
-  Ballot known_ballot_;      // The ballot of known_leader_.
+  std::map<NodeId, std::size_t> answer_capacity_;
+  NodeId known_leader_ = 0;       // Requests are forwarded to this node.
+  NodeId last_forwarded_to_ = 0;  // Never this node.
+  Ballot known_ballot_;           // The ballot of known_leader_.
 };
 
 }  // namespace cairn::replica

@@ -12,7 +12,7 @@ namespace cairn::replica {
 namespace {
 
 /// A peer's notice that this node was removed expires after this time, unless it is repeated.
-constexpr Micros kToldRemoved = 5 * kSecond;
+constexpr Micros kRemovalNoticeTtl = 5 * kSecond;
 /// A leader uses its own clock while it is this close to the quorum's, which is known only from
 /// delayed heartbeats.
 constexpr Micros kClockTolerance = kSecond;
@@ -20,10 +20,10 @@ constexpr Micros kClockTolerance = kSecond;
 /// See Contacts::updated.
 std::vector<Member> UpdatedPeers(const paxos::Log& log, NodeId self) {
   std::vector<Member> updated;
-  if (log.members().changed == 0) {
+  if (log.members().changed_slot == 0) {
     return updated;  // The first table is only a copy of the leader's file.
   }
-  for (const Member& member : log.MembersAt(log.tip()).all) {
+  for (const Member& member : log.MembersAt(log.tip()).entries) {
     const Member* const decided = log.members().Find(member.id);
     if (member.id != self && decided != nullptr && decided->address != member.address) {
       updated.push_back({.id = member.id, .address = member.address});
@@ -41,7 +41,7 @@ Options DefaultOptions(NodeId self, Incarnation incarnation, std::vector<NodeId>
   options.incarnation = incarnation;
   options.nodes = std::move(nodes);
   options.seed = seed;
-  options.life = seed == 0 ? 1 : seed;
+  options.run_id = seed == 0 ? 1 : seed;
   options.max_slots_in_flight = kMaxSlotsInFlight;
   options.max_block_requests = kMaxSealedRequests;
   options.max_block_bytes = kMaxBlockBytes;
@@ -50,55 +50,56 @@ Options DefaultOptions(NodeId self, Incarnation incarnation, std::vector<NodeId>
   return options;
 }
 
-Core::Core(Options given, const Recovered& recovered, kv::StateMachine* state, Micros at)
-    : options(std::move(given)),
+Core::Core(Options opts, const RecoveredState& recovered, kv::StateMachine* state,
+           Micros start_time)
+    : options(std::move(opts)),
       machine(state),
-      acceptor(
-          recovered.head.promised, recovered.head.accepted,
-          paxos::Log(recovered.blocks, recovered.head.decided,
-                     state->members().all.empty() ? Founders(options.nodes) : state->members())),
-      election(options.self, {}, options.timing, at),
-      now(at),
+      acceptor(recovered.head.promised, recovered.head.accepted,
+               paxos::Log(recovered.blocks, recovered.head.decided,
+                          state->members().entries.empty() ? InitialMembers(options.nodes)
+                                                           : state->members())),
+      election(options.self, {}, options.timing, start_time),
+      now(start_time),
       base(recovered.base),
-      random_(options.seed),
+      random_state_(options.seed),
       listed_(options.listed) {
   CAIRN_CHECK(machine->applied() == recovered.head.decided,
               "the state is the chain up to what is known as decided");
   CAIRN_CHECK(log().tip() == recovered.head.tip, "the blocks of a ledger end at its tip");
   CAIRN_CHECK(base.slot <= recovered.head.decided, "the block of a base is decided");
   CAIRN_CHECK(options.self != 0 && options.self <= kMaxNodes, "a replica has the id of a node");
-  CAIRN_CHECK(options.life != 0, "0 is no life");
+  CAIRN_CHECK(options.run_id != 0, "0 is no life");
   CAIRN_CHECK(options.max_slots_in_flight > 0 && options.max_block_requests > 0 &&
                   options.catch_up_blocks > 0,
               "a limit of 0 is none");
-  ListContacts();
+  RebuildContacts();
 }
 
 // --- peers
 
 void Core::SetListed(std::vector<Member> listed) {
   listed_ = std::move(listed);
-  ListContacts();
+  RebuildContacts();
 }
 
-void Core::Welcome(NodeId guest) {
+void Core::AddGuest(NodeId guest) {
   guests_.push_back(guest);
-  ListContacts();
+  RebuildContacts();
 }
 
-void Core::FollowMembers() {
-  const auto is_no_guest = [this](NodeId node) {
+void Core::UpdateContacts() {
+  const auto is_expired = [this](NodeId node) {
     const paxos::Heartbeat* const last = election.Last(node);
     return last == nullptr || last->decided <= log().decided() ||
            now - election.HeardAt(node) > options.timing.patience;
   };
-  if (std::erase_if(guests_, is_no_guest) > 0 || followed_ != log().changes()) {
-    ListContacts();
+  if (std::erase_if(guests_, is_expired) > 0 || seen_log_changes_ != log().changes()) {
+    RebuildContacts();
   }
 }
 
-void Core::ListContacts() {
-  followed_ = log().changes();
+void Core::RebuildContacts() {
+  seen_log_changes_ = log().changes();
   Members table = members();
   std::map<NodeId, MemberAddress> addresses;
   for (const NodeId guest : guests_) {
@@ -106,20 +107,20 @@ void Core::ListContacts() {
   }
   for (const Member& node : listed_) {
     const bool may_be_member =
-        (MustNotForm() || !Votes(options.self)) && table.RemovalOf(node.id) == nullptr;
+        (MustNotForm() || !Votes(options.self)) && table.FindRemoval(node.id) == nullptr;
     if (may_be_member || table.Find(node.id) != nullptr || addresses.contains(node.id)) {
       addresses[node.id] = node.address;
     }
   }
-  for (Member& member : table.all) {
+  for (Member& member : table.entries) {
     MemberAddress& address = addresses[member.id];
-    if (table.changed == 0) {
+    if (table.changed_slot == 0) {
       member.address = address;
     } else if (!member.address.host.empty()) {
       address = member.address;
     }
   }
-  if (const FormerMember* const leaving = table.Leaving()) {
+  if (const FormerMember* const leaving = table.LeavingVoter()) {
     addresses[leaving->member.id] = leaving->member.address;
   }
   addresses.erase(options.self);
@@ -137,29 +138,31 @@ void Core::ListContacts() {
   }
 }
 
-void Core::NoteRemoved(Slot slot) {
-  told_removed_ = slot;
-  told_removed_until_ = now + kToldRemoved;
+void Core::OnRemovalNotice(Slot slot) {
+  removal_notice_slot_ = slot;
+  removal_notice_expiry_ = now + kRemovalNoticeTtl;
 }
 
 bool Core::IsRemovalDone() const {
   // Members send their notice only once the change is done, and then no longer send blocks.
-  const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation);
-  return removal != nullptr && (removal != members().Leaving() || told_removed_ == removal->until);
+  const FormerMember* const removal = members().FindRemoval(options.self, options.incarnation);
+  return removal != nullptr &&
+         (removal != members().LeavingVoter() || removal_notice_slot_ == removal->end_slot);
 }
 
 Slot Core::RemovedAt() const {
   // A table that lacks this node, or has removed its id, may be outdated. Only the removal of this
   // incarnation is final.
-  if (const FormerMember* const removal = members().RemovalOf(options.self, options.incarnation)) {
-    return removal->until;
+  if (const FormerMember* const removal =
+          members().FindRemoval(options.self, options.incarnation)) {
+    return removal->end_slot;
   }
-  if (now >= told_removed_until_) {
+  if (now >= removal_notice_expiry_) {
     return 0;
   }
-  const Member* const own = members().Find(options.self);
-  const bool is_outdated = own != nullptr && own->admitted > told_removed_;
-  return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : told_removed_;
+  const Member* const self_member = members().Find(options.self);
+  const bool is_outdated = self_member != nullptr && self_member->added_slot > removal_notice_slot_;
+  return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : removal_notice_slot_;
 }
 
 // --- the view of the cluster
@@ -168,11 +171,11 @@ NodeId Core::LeaderHint() const {
   return leader ? options.self : election.Leader(acceptor.promised(), now);
 }
 
-Micros Core::QuorumTime() const {
+Micros Core::QuorumWallTime() const {
   std::array<Micros, kMaxNodes> clocks{};
   std::size_t count = 0;
-  for (const Member& member : members().all) {
-    if (!member.votes()) {
+  for (const Member& member : members().entries) {
+    if (!member.is_voter()) {
       continue;
     }
     const paxos::Heartbeat* const last = election.Last(member.id);
@@ -188,60 +191,61 @@ Micros Core::QuorumTime() const {
 }
 
 Micros Core::BlockTime() const {
-  const Micros agreed = QuorumTime();
+  const Micros agreed = QuorumWallTime();
   const bool is_close = std::max(wall, agreed) - std::min(wall, agreed) <= kClockTolerance;
   const Micros time = is_close ? wall : agreed;
   const Micros parent = log().tip_block().header.time;
-  return time >= parent ? time : parent + (now - paced_at) / 2;
+  return time >= parent ? time : parent + (now - last_block_at) / 2;
 }
 
 std::uint64_t Core::Random(std::uint64_t below) {
   // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014).
-  random_ += 0x9e3779b97f4a7c15U;
-  std::uint64_t z = random_;
+  random_state_ += 0x9e3779b97f4a7c15U;
+  std::uint64_t z = random_state_;
   z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9U;
   z = (z ^ z >> 27) * 0x94d049bb133111ebU;
   return below == 0 ? z ^ z >> 31 : (z ^ z >> 31) % below;
 }
 
-Slot Core::GoalSlot() const {
-  Slot goal = 0;
+Slot Core::MaxPeerDecided() const {
+  Slot max_decided = 0;
   for (const NodeId node : election.peers()) {
     if (election.Linked(node, now)) {
-      goal = std::max(goal, election.Last(node)->decided);
+      max_decided = std::max(max_decided, election.Last(node)->decided);
     }
   }
-  return goal;
+  return max_decided;
 }
 
-Slot Core::GreatestBase() const {
-  Slot greatest = 0;
+Slot Core::MaxPeerBase() const {
+  Slot max_base = 0;
   for (const NodeId node : election.peers()) {
     if (election.Linked(node, now)) {
-      greatest = std::max(greatest, election.Last(node)->base);
+      max_base = std::max(max_base, election.Last(node)->base);
     }
   }
-  return greatest;
+  return max_base;
 }
 
-std::vector<NodeId> Core::Missing() const {
+std::vector<NodeId> Core::MissingVoters() const {
   std::vector<NodeId> missing;
-  for (const Member& member : members().all) {
-    if (member.votes() && !IsThere(member.id)) {
+  for (const Member& member : members().entries) {
+    if (member.is_voter() && !IsConnected(member.id)) {
       missing.push_back(member.id);
     }
   }
   return missing;
 }
 
-std::vector<NodeId> Core::Forgetful() const {
-  std::vector<NodeId> forgetful;
-  for (const Member& member : members().all) {
-    if (member.votes() && election.Linked(member.id, now) && !member.VotesAs(LifeOf(member.id))) {
-      forgetful.push_back(member.id);
+std::vector<NodeId> Core::VotersToReadmit() const {
+  std::vector<NodeId> voters;
+  for (const Member& member : members().entries) {
+    if (member.is_voter() && election.Linked(member.id, now) &&
+        !member.VotesAs(IncarnationOf(member.id))) {
+      voters.push_back(member.id);
     }
   }
-  return forgetful;
+  return voters;
 }
 
 void Core::Send(NodeId to, Message message) {
@@ -257,7 +261,7 @@ void Core::SendEarly(NodeId to, Message message) {
   effects.before_sync.push_back({to, std::move(message)});
 }
 
-void Core::SendPastBlocks(NodeId to, Message message) {
+void Core::SendAheadOfBlocks(NodeId to, Message message) {
   (acceptor.only_appended() ? effects.before_sync : effects.after_sync)
       .push_back({to, std::move(message)});
 }

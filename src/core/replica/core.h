@@ -43,32 +43,34 @@ struct ExitReason {
 struct Core {
   /// `state` is not owned. Requires: `state` has applied exactly `recovered.head.decided` blocks,
   /// and `opts` and `recovered` meet the conditions in options.h.
-  Core(Options given, const Recovered& recovered, kv::StateMachine* state, Micros at);
+  Core(Options opts, const RecoveredState& recovered, kv::StateMachine* state, Micros start_time);
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
 
   [[nodiscard]] const paxos::Log& log() const { return acceptor.log(); }
-  [[nodiscard]] bool Formed() const { return log().decided() >= 1; }
+  [[nodiscard]] bool IsFormed() const { return log().decided() >= 1; }
   /// R7: a cluster forms once. A member that has lost its chain must not begin another one.
   [[nodiscard]] bool MustNotForm() const { return options.was_member && log().tip() == 0; }
   /// Whether peers have decided blocks and this node has none. It must then catch up, not lead.
-  [[nodiscard]] bool BesideACluster() const { return !Formed() && GoalSlot() > 0; }
+  [[nodiscard]] bool MissedForming() const { return !IsFormed() && MaxPeerDecided() > 0; }
   /// Returns the leader as far as this node knows, or 0 if there is none.
   [[nodiscard]] NodeId LeaderHint() const;
 
   /// Returns the members according to the decided blocks, or the genesis nodes before block 1.
   [[nodiscard]] const Members& members() const { return log().members(); }
   /// Returns the node's incarnation (for a peer, the last one heard), or 0 if it is unknown.
-  [[nodiscard]] Incarnation LifeOf(NodeId node) const {
+  [[nodiscard]] Incarnation IncarnationOf(NodeId node) const {
     return node == options.self ? options.incarnation : election.IncarnationOf(node);
   }
   /// Whether the node is a voter in its current incarnation.
-  [[nodiscard]] bool Votes(NodeId node) const { return members().Votes(node, LifeOf(node)); }
+  [[nodiscard]] bool Votes(NodeId node) const {
+    return members().IsVoter(node, IncarnationOf(node));
+  }
   [[nodiscard]] bool IsPeer(NodeId node) const {
     return std::ranges::find(election.peers(), node) != election.peers().end();
   }
   /// Returns true for this node itself and for peers whose link works in both directions.
-  [[nodiscard]] bool IsThere(NodeId node) const {
+  [[nodiscard]] bool IsConnected(NodeId node) const {
     return node == options.self || election.Linked(node, now);
   }
   /// Whether `counts(NodeId)` is true for a quorum of the table's voters. Only connected voters in
@@ -76,7 +78,7 @@ struct Core {
   template <typename Counts>
   [[nodiscard]] bool HasQuorum(const Members& table, const Counts& counts) const {
     return paxos::HasQuorum(table, [&](const Member& voter) {
-      return IsThere(voter.id) && voter.VotesAs(LifeOf(voter.id)) && counts(voter.id);
+      return IsConnected(voter.id) && voter.VotesAs(IncarnationOf(voter.id)) && counts(voter.id);
     });
   }
   [[nodiscard]] bool HasLinkedQuorum() const {
@@ -88,23 +90,25 @@ struct Core {
   [[nodiscard]] const std::vector<Member>& listed() const { return listed_; }
   void SetListed(std::vector<Member> listed);
   /// Adds a guest (contacts.h), which stays a peer while it is heard and ahead of this node.
-  void Welcome(NodeId guest);
+  void AddGuest(NodeId guest);
   /// Updates contacts() and election.peers() from the log. Invalidates iterators into both.
-  void FollowMembers();
-  void NoteRemoved(Slot slot);
+  void UpdateContacts();
+  void OnRemovalNotice(Slot slot);
   /// M3: whether this node's chain has removed it, and the change no longer needs its signature.
   [[nodiscard]] bool IsRemovalDone() const;
   /// Returns the slot at which the chain or a peer's notice says this node was removed, or 0.
   [[nodiscard]] Slot RemovedAt() const;
 
   /// Returns the round-trip time to a quorum, but at least `floor`.
-  [[nodiscard]] Micros AtLeast(Micros floor) const {
+  [[nodiscard]] Micros QuorumRttAtLeast(Micros floor) const {
     return std::max(floor, election.ToAQuorum(now));
   }
-  [[nodiscard]] Micros ElectionTime() const { return AtLeast(options.timing.election / 2) * 2; }
+  [[nodiscard]] Micros ElectionTimeout() const {
+    return QuorumRttAtLeast(options.timing.election / 2) * 2;
+  }
   /// Returns the latest wall time that the clocks of a quorum of voters have reached, or 0 if too
   /// few voters were heard.
-  [[nodiscard]] Micros QuorumTime() const;
+  [[nodiscard]] Micros QuorumWallTime() const;
   /// R11: returns the timestamp for the leader's next block: this node's wall time if it is close
   /// to QuorumWallTime, and QuorumWallTime otherwise. While the chain is ahead of that time, block
   /// time advances at half speed, so it never goes back and never stands still.
@@ -113,13 +117,13 @@ struct Core {
   std::uint64_t Random(std::uint64_t below);
 
   /// Returns the greatest slot that a connected peer knows as decided.
-  [[nodiscard]] Slot GoalSlot() const;
+  [[nodiscard]] Slot MaxPeerDecided() const;
   /// Returns the greatest base slot among the connected peers.
-  [[nodiscard]] Slot GreatestBase() const;
+  [[nodiscard]] Slot MaxPeerBase() const;
   /// Returns the voters that are not connected.
-  [[nodiscard]] std::vector<NodeId> Missing() const;
+  [[nodiscard]] std::vector<NodeId> MissingVoters() const;
   /// Returns the connected voters whose incarnation differs from the one in the chain (R7).
-  [[nodiscard]] std::vector<NodeId> Forgetful() const;
+  [[nodiscard]] std::vector<NodeId> VotersToReadmit() const;
 
   /// Sends a message that depends on this turn's write: it leaves after the sync.
   void Send(NodeId to, Message message);
@@ -127,7 +131,7 @@ struct Core {
   void SendEarly(NodeId to, Message message);
   /// Sends a message that depends on the ballots and the members, but on no new block. It waits for
   /// the sync only if this turn did more than append blocks.
-  void SendPastBlocks(NodeId to, Message message);
+  void SendAheadOfBlocks(NodeId to, Message message);
   /// Stops the replica. Requires: it has not stopped yet.
   void Exit(ExitReason reason);
 
@@ -140,22 +144,22 @@ struct Core {
   api::Refusal refusal = api::Refusal::kNone;  ///< Why the last message was refused, if it was.
   Micros now;                                  ///< Monotonic.
   Micros wall = 0;                             ///< Wall-clock time.
-  Micros paced_at = 0;  ///< When the newest block was sealed or adopted; for BlockTime.
-  Micros beat_at = 0;   ///< When the last heartbeats were sent; 0: send them at once.
-  Base base;            ///< The ledger's base. The in-memory log may still have older blocks.
+  Micros last_block_at = 0;      ///< When the newest block was sealed or adopted; for BlockTime.
+  Micros last_heartbeat_at = 0;  ///< When the last heartbeats were sent; 0: send them at once.
+  Base base;  ///< The ledger's base. The in-memory log may still have older blocks.
   std::optional<ExitReason> exit_reason;
   bool lacks_cluster_key = false;  ///< The cluster file has no cluster key, or a wrong one.
 
  private:
-  void ListContacts();
+  void RebuildContacts();
 
-  std::uint64_t random_;
+  std::uint64_t random_state_;
   std::vector<Member> listed_;
   std::vector<NodeId> guests_;
   Contacts contacts_;
-  std::uint64_t followed_ = 0;  // Log::changes() when contacts_ was built.
-  Slot told_removed_ = 0;
-  Micros told_removed_until_ = 0;
+  std::uint64_t seen_log_changes_ = 0;  // Log::changes() when contacts_ was built.
+  Slot removal_notice_slot_ = 0;
+  Micros removal_notice_expiry_ = 0;
 };
 
 }  // namespace cairn::replica

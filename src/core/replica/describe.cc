@@ -17,78 +17,81 @@ bool HasConfirmedVote(const Core& core, NodeId peer) {
   const Members& table = core.members();
   const Slot since = core.log().VoteSince(peer);
   return last != nullptr && core.Votes(peer) &&
-         (last->decided >= since || (!table.open && table.voters_changed >= since));
+         (last->decided >= since || (!table.change_pending && table.voters_changed_slot >= since));
 }
 
 }  // namespace
 
-api::Situation Replica::Assess() const {
-  using Kind = api::Situation::Kind;
-  api::Situation there;
-  there.node = core_.options.self;
-  there.nodes = core_.members().CountVoters();
-  there.removed = core_.RemovedAt();
-  there.connected = core_.election.LinkedCount(core_.now);
-  there.missing = core_.Missing();
-  there.forgetful = core_.Forgetful();
-  if (!core_.Formed() || !disks_.RoomForWrites()) {
-    there.full = {disks_.Full(), StuckOnFullDisks() ? api::FullDisks::Effect::kStuck
-                                 : core_.leader     ? api::FullDisks::Effect::kReadsOnly
-                                                    : api::FullDisks::Effect::kNoWrites};
+api::NodeCondition Replica::Assess() const {
+  using Kind = api::NodeCondition::Kind;
+  api::NodeCondition condition;
+  condition.node = core_.options.self;
+  condition.voter_count = core_.members().CountVoters();
+  condition.removed = core_.RemovedAt();
+  condition.connected = core_.election.LinkedCount(core_.now);
+  condition.missing = core_.MissingVoters();
+  condition.lost_data = core_.VotersToReadmit();
+  if (!core_.IsFormed() || !disks_.HasSpaceForWrites()) {
+    condition.full = {disks_.FullNodes(), StuckOnFullDisks() ? api::FullDisks::Effect::kStuck
+                                          : core_.leader     ? api::FullDisks::Effect::kReadsOnly
+                                                             : api::FullDisks::Effect::kNoWrites};
   }
   const std::size_t quorum = paxos::QuorumSize(core_.members());
-  const NodeId doubter = fencing_.SuspectedBy();
+  const NodeId suspected_by = fencing_.SuspectedBy();
   const NodeId leader = core_.LeaderHint();
-  const auto foreign = std::ranges::find_if(
-      there.missing, [this](NodeId node) { return fencing_.IsOfOtherEra(node); });
-  if (foreign != there.missing.end() && there.connected < quorum && there.removed == 0) {
-    there.kind = Kind::kOtherEra;
-    there.other = *foreign;
-    return there;
+  const auto other_era_node = std::ranges::find_if(
+      condition.missing, [this](NodeId node) { return fencing_.IsInOtherEra(node); });
+  if (other_era_node != condition.missing.end() && condition.connected < quorum &&
+      condition.removed == 0) {
+    condition.kind = Kind::kOtherEra;
+    condition.other = *other_era_node;
+    return condition;
   }
-  there.other = doubter != 0 ? doubter : leader;
-  there.stuck = stuck_links_.Report();
-  there.speaks = core_.options.speaks;
-  there.needed = UnspokenVersion(core_).value_or(0);
-  const Member* const own = core_.members().Find(there.node);
-  const bool joins = own == nullptr || own->role == MemberRole::kJoining ||
-                     (core_.options.joins && core_.MustNotForm());
-  there.kind = there.removed != 0                                  ? Kind::kRemoved
-               : backpressure().IsHung()                           ? Kind::kHung
-               : stuck_links_.IsCutOff()                           ? Kind::kStuckLinks
-               : there.needed != 0                                 ? Kind::kTooOld
-               : transfer_.install().replaces_log()                ? Kind::kInstalling
-               : joins                                             ? Kind::kJoining
-               : core_.MustNotForm()                               ? Kind::kLostChain
-               : fencing_.IsReportedReplaced()                     ? Kind::kNotHeeded
-               : doubter != 0                                      ? Kind::kDoubted
-               : own->votes() && !IsVoter()                        ? Kind::kReplaced
-               : !core_.Formed() && core_.log().tip() > 0          ? Kind::kBlockOneOpen
-               : core_.BesideACluster()                            ? Kind::kEmpty
-               : !core_.Formed()                                   ? Kind::kForming
-               : there.connected < quorum                          ? Kind::kNoMajority
-               : there.connected - there.forgetful.size() < quorum ? Kind::kMajorityForgot
-               : core_.acceptor.promised().round >= kMaxRound      ? Kind::kNoBallotLeft
-               : leader != 0                                       ? Kind::kLed
-               : core_.election.NeighbourContent(core_.now)        ? Kind::kLeaderOutOfReach
-                                                                   : Kind::kNoLeader;
-  return there;
+  condition.other = suspected_by != 0 ? suspected_by : leader;
+  condition.stuck = stuck_links_.Report();
+  condition.supported_version = core_.options.supported_version;
+  condition.required_version = FindUnsupportedVersion(core_).value_or(0);
+  const Member* const self_member = core_.members().Find(condition.node);
+  const bool joins = self_member == nullptr || self_member->role == MemberRole::kJoining ||
+                     (core_.options.is_joining && core_.MustNotForm());
+  condition.kind = condition.removed != 0                       ? Kind::kRemoved
+                   : backpressure().IsHung()                    ? Kind::kDiskHung
+                   : stuck_links_.IsCutOff()                    ? Kind::kStuckLinks
+                   : condition.required_version != 0            ? Kind::kReleaseTooOld
+                   : transfer_.installer().replaces_log()       ? Kind::kInstalling
+                   : joins                                      ? Kind::kJoining
+                   : core_.MustNotForm()                        ? Kind::kLostChain
+                   : fencing_.IsReportedReplaced()              ? Kind::kReportedReplaced
+                   : suspected_by != 0                          ? Kind::kSuspected
+                   : self_member->is_voter() && !IsVoter()      ? Kind::kReplaced
+                   : !core_.IsFormed() && core_.log().tip() > 0 ? Kind::kBlockOneUndecided
+                   : core_.MissedForming()                      ? Kind::kEmpty
+                   : !core_.IsFormed()                          ? Kind::kForming
+                   : condition.connected < quorum               ? Kind::kNoMajority
+                   : condition.connected - condition.lost_data.size() < quorum
+                       ? Kind::kMajorityLostData
+                   : core_.acceptor.promised().round >= kMaxRound ? Kind::kBallotsExhausted
+                   : leader != 0                                  ? Kind::kHasLeader
+                   : core_.election.NeighbourContent(core_.now)   ? Kind::kLeaderUnreachable
+                                                                  : Kind::kNoLeader;
+  return condition;
 }
 
 bool Replica::StuckOnFullDisks() const {
-  const Micros since = std::max(leads_since_, transfer_.learner().decided_at());
-  return core_.leader && !core_.leader->Ready(core_.log()) && !disks_.RoomForWrites() &&
+  const Micros since = std::max(leads_since_, transfer_.block_fetcher().decided_at());
+  return core_.leader && !core_.leader->Ready(core_.log()) && !disks_.HasSpaceForWrites() &&
          core_.now - since > core_.options.timing.election;
 }
 
 std::uint32_t Replica::AcceptedBy(Slot slot) const {
   std::uint32_t nodes = 0;
   // R12: the members as of the previous slot vote on a block.
-  for (const Member& member : core_.log().MembersAt(slot - 1).all) {
-    const Incarnation life = member.incarnation != 0 ? member.incarnation : core_.LifeOf(member.id);
-    const bool has_it =
-        core_.leader && member.votes() && core_.leader->AcceptedBy(member.id, life) >= slot;
-    nodes |= has_it ? 1U << member.id : 0U;
+  for (const Member& member : core_.log().MembersAt(slot - 1).entries) {
+    const Incarnation incarnation =
+        member.incarnation != 0 ? member.incarnation : core_.IncarnationOf(member.id);
+    const bool has_accepted = core_.leader && member.is_voter() &&
+                              core_.leader->AcceptedBy(member.id, incarnation) >= slot;
+    nodes |= has_accepted ? 1U << member.id : 0U;
   }
   return nodes;
 }
@@ -99,12 +102,12 @@ api::ReplicaStatus Replica::Report() const {
   status.removed = core_.RemovedAt();
   status.voters = core_.members().CountVoters();
   status.role = status.removed != 0 ? api::NodeRole::kRemoved
-                : !IsVoter() || (!core_.Formed() && transfer_.install().replaces_log())
+                : !IsVoter() || (!core_.IsFormed() && transfer_.installer().replaces_log())
                     ? api::NodeRole::kLearner
-                : !core_.Formed() && core_.log().tip() == 0 ? api::NodeRole::kForming
-                : core_.leader                              ? api::NodeRole::kLeader
-                : candidate_                                ? api::NodeRole::kCandidate
-                                                            : api::NodeRole::kFollower;
+                : !core_.IsFormed() && core_.log().tip() == 0 ? api::NodeRole::kForming
+                : core_.leader                                ? api::NodeRole::kLeader
+                : candidate_                                  ? api::NodeRole::kCandidate
+                                                              : api::NodeRole::kFollower;
   const NodeId leader = core_.LeaderHint();
   status.leader = leader;
   status.promised = core_.acceptor.promised();
@@ -122,47 +125,47 @@ api::ReplicaStatus Replica::Report() const {
       leader != 0 && IsSatisfied() && !backpressure().IsHung() && !stuck_links_.IsCutOff();
   status.stuck = stuck_links_.Report();
   status.heard = core_.election.LinkedCount(core_.now);
-  status.missing = core_.Missing();
-  status.goal = std::max(status.decided, core_.GoalSlot());
-  status.lost = transfer_.learner().lost();
-  transfer_.install().Report(&status);
-  transfer_.pruning().Report(&status);
+  status.missing = core_.MissingVoters();
+  status.goal = std::max(status.decided, core_.MaxPeerDecided());
+  status.lost = transfer_.block_fetcher().lost_blocks();
+  transfer_.installer().FillStatus(&status);
+  transfer_.pruning().FillStatus(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
-  if (const Micros agreed = core_.QuorumTime(); agreed != 0 && core_.HasLinkedQuorum()) {
+  if (const Micros agreed = core_.QuorumWallTime(); agreed != 0 && core_.HasLinkedQuorum()) {
     status.skew = static_cast<std::int64_t>(core_.wall - agreed);
   }
-  status.full = !disks_.HasRoom();
-  if (!disks_.RoomForWrites()) {
-    status.out_of_space = disks_.Full();
+  status.full = !disks_.HasFreeSpace();
+  if (!disks_.HasSpaceForWrites()) {
+    status.out_of_space = disks_.FullNodes();
   } else if (status.full) {
     status.out_of_space = {status.node};
   }
   status.version = core_.machine->version();
-  status.speaks = core_.options.speaks;
-  status.all_speak = SpokenByAll(core_);
+  status.speaks = core_.options.supported_version;
+  status.all_speak = VersionSupportedByAll(core_);
   status.leaving = handover_.leaving();
   if (status.leaving) {
     status.words = "node " + std::to_string(status.node) + " is stopping";
   } else {
-    const api::Situation situation = Assess();
+    const api::NodeCondition situation = Assess();
     status.words = api::Describe(situation);
-    status.situation_peer = api::PeerOf(situation);
+    status.situation_peer = api::AffectedPeer(situation);
   }
   return status;
 }
 
 api::MembersStatus Replica::ReportMembers() const {
-  api::MembersStatus status{.table = members(), .waits = changes_.Waits()};
-  if (changes_.HasWork() && !disks_.RoomForWrites() && !disks_.MajorityHasReserve()) {
-    status.waits = "free space at " + text::NodesText(disks_.Full());
+  api::MembersStatus status{.table = members(), .waits = changes_.DescribeWait()};
+  if (changes_.HasWork() && !disks_.HasSpaceForWrites() && !disks_.MajorityHasReserve()) {
+    status.waits = "free space at " + text::NodesText(disks_.FullNodes());
   }
   for (const NodeId node : core_.election.peers()) {
     if (core_.election.Linked(node, core_.now)) {
       const paxos::Heartbeat& last = *core_.election.Last(node);
       const bool is_unconfirmed = core_.Votes(node) && !HasConfirmedVote(core_, node);
       status.linked.push_back(
-          {node, is_unconfirmed ? 0 : core_.LifeOf(node), last.decided, last.speaks});
+          {node, is_unconfirmed ? 0 : core_.IncarnationOf(node), last.decided, last.speaks});
     }
   }
   return status;

@@ -9,7 +9,7 @@ ClusterVersion HeadVersionAfter(const LedgerWrite& write, ClusterVersion before)
       write.base ? std::max({before, write.base->version, kThirdVersion}) : before;
   for (const std::vector<BlockPtr>* blocks : {&write.blocks, &write.repaired}) {
     for (const BlockPtr& block : *blocks) {
-      version = std::max(version, VersionNeeded(*block));
+      version = std::max(version, RequiredVersion(*block));
     }
   }
   return version;

@@ -106,7 +106,7 @@ struct FileStep {
     kFinish,  ///< Make it durable under its name, replacing such a file; then call OnFileStored.
     kDrop,    ///< Drop the unfinished file, if any.
     kMend,    ///< Replace a damaged part in the file of this node's base.
-    /// Only before the replay: write the index into the file of the base, and call NoteDamagedBase.
+    /// Only before the replay: write the index into the file of the base, and call OnDamagedBase.
     kRepairIndex,
   };
   Kind kind = Kind::kDrop;

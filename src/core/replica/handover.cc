@@ -8,17 +8,17 @@ namespace cairn::replica {
 namespace {
 
 /// How long writes wait for a successor, unless the round trips take longer.
-constexpr Micros kHandoverTime = 500'000;
+constexpr Micros kHandoverTimeout = 500'000;
 /// Round trips of a handover: the last block, TakeOver, and the election.
-constexpr Micros kHandoverTrips = 3;
+constexpr Micros kHandoverRoundTrips = 3;
 
-std::string NodeNamed(NodeId node) { return "node " + std::to_string(node); }
+std::string FormatNodeName(NodeId node) { return "node " + std::to_string(node); }
 
 }  // namespace
 
-std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
-  const auto refuse = [](const Status& why) { return api::AnswerOf(why); };
-  const std::string name = NodeNamed(node);
+std::optional<api::Answer> Handover::TransferTo(NodeId node, Micros arrived_at) {
+  const auto refuse = [](const Status& reason) { return api::AnswerFromStatus(reason); };
+  const std::string name = FormatNodeName(node);
   if (core_.members().Find(node) == nullptr) {
     return refuse(Status::Usage("the cluster has no " + name + "; `cairn status` shows the nodes"));
   }
@@ -33,18 +33,18 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
     // Answer even during a handover, or two admins could pass leadership back and forth forever.
     return api::Answer{Code::kOk, {}, core_.log().decided(), name + " leads", 0};
   }
-  if (failed_ == node && failed_at_ > since) {
-    const char* const why = Reached(node) < core_.log().tip()
-                                ? ", because it has not accepted the leader's newest blocks"
-                                : "";
-    return refuse(Status::Other(name + " did not take over in time" + why + ", and " +
-                                NodeNamed(core_.options.self) +
+  if (failed_node_ == node && failed_at_ > arrived_at) {
+    const char* const reason = MatchedSlot(node) < core_.log().tip()
+                                   ? ", because it has not accepted the leader's newest blocks"
+                                   : "";
+    return refuse(Status::Other(name + " did not take over in time" + reason + ", and " +
+                                FormatNodeName(core_.options.self) +
                                 " still leads; check `cairn status` and try again"));
   }
-  if (const Status fit = CheckFit(node); !fit.ok()) {
-    return refuse(fit);
+  if (const Status eligible = CheckEligible(node); !eligible.ok()) {
+    return refuse(eligible);
   }
-  if (Reached(node) + core_.options.recent_blocks < core_.log().decided()) {
+  if (MatchedSlot(node) + core_.options.recent_blocks < core_.log().decided()) {
     return refuse(Status::Unavailable(name + " is still catching up"));
   }
   if (!active()) {
@@ -53,87 +53,91 @@ std::optional<api::Answer> Handover::Pursue(NodeId node, Micros since) {
   return std::nullopt;
 }
 
-std::optional<api::Answer> Handover::PursueAny(Micros since) {
-  const NodeId successor = active() ? 0 : Successor();
-  return successor == 0 ? std::nullopt : Pursue(successor, since);
+std::optional<api::Answer> Handover::TransferToAny(Micros arrived_at) {
+  const NodeId successor = active() ? 0 : ChooseSuccessor();
+  return successor == 0 ? std::nullopt : TransferTo(successor, arrived_at);
 }
 
 void Handover::Begin(NodeId to) {
-  const Micros time = core_.AtLeast(kHandoverTime / kHandoverTrips) * kHandoverTrips;
+  const Micros time =
+      core_.QuorumRttAtLeast(kHandoverTimeout / kHandoverRoundTrips) * kHandoverRoundTrips;
   attempt_ = {to, core_.now + time, 0};
 }
 
-bool Handover::Run() {
-  const bool must_go = leaving_ && OthersCanGoOn();
-  if (must_go && !attempt_) {
+bool Handover::Poll() {
+  const bool must_resign = leaving_ && OthersHaveQuorum();
+  if (must_resign && !attempt_) {
     Begin(0);
   }
   if (!attempt_) {
     return false;
   }
-  const bool is_lost = attempt_->to != 0 && !CheckFit(attempt_->to).ok();
-  if (is_lost || core_.now >= attempt_->until) {
-    failed_ = attempt_->to;
+  const bool is_lost = attempt_->to != 0 && !CheckEligible(attempt_->to).ok();
+  if (is_lost || core_.now >= attempt_->deadline) {
+    failed_node_ = attempt_->to;
     failed_at_ = core_.now;
     attempt_.reset();
-    return must_go;
+    return must_resign;
   }
   const paxos::Log& log = core_.log();
   if (core_.machine->applied() < log.tip()) {
     return false;  // Only this leader can answer the writes in its blocks without another block.
   }
-  const NodeId to = attempt_->to != 0 ? attempt_->to : Successor();
+  const NodeId to = attempt_->to != 0 ? attempt_->to : ChooseSuccessor();
   if (to == 0) {
-    return must_go;
+    return must_resign;
   }
-  if (Reached(to) >= log.tip() && core_.now >= attempt_->tell_at) {
+  if (MatchedSlot(to) >= log.tip() && core_.now >= attempt_->next_take_over_at) {
     attempt_->to = to;
-    attempt_->tell_at = core_.now + core_.AtLeast(core_.options.timing.heartbeat);
+    attempt_->next_take_over_at =
+        core_.now + core_.QuorumRttAtLeast(core_.options.timing.heartbeat);
     core_.Send(to, paxos::TakeOver{core_.leader->ballot(), log.tip()});
   }
   return false;
 }
 
-bool Handover::OthersCanGoOn() const {
+bool Handover::OthersHaveQuorum() const {
   return core_.HasQuorum(core_.members(), [this](NodeId node) {
-    return node != core_.options.self && CheckFit(node).ok();
+    return node != core_.options.self && CheckEligible(node).ok();
   });
 }
 
-Status Handover::CheckFit(NodeId node) const {
-  const auto unfit = [node](const char* why) { return Status::Unavailable(NodeNamed(node) + why); };
+Status Handover::CheckEligible(NodeId node) const {
+  const auto ineligible = [node](const char* reason) {
+    return Status::Unavailable(FormatNodeName(node) + reason);
+  };
   if (!core_.election.Linked(node, core_.now)) {
-    return unfit(" is not connected to the leader");
+    return ineligible(" is not connected to the leader");
   }
   const NodeId self = core_.options.self;
   for (const auto& [from, to] : {std::pair(self, node), std::pair(node, self)}) {
     if (links_.IsStuck(from, to)) {
-      return Status::Unavailable(NodeNamed(node) + " can't lead, because " +
+      return Status::Unavailable(FormatNodeName(node) + " can't lead, because " +
                                  api::Describe(api::StuckLinks{.node = from, .receivers = {to}}));
     }
   }
   if (!core_.Votes(node)) {
-    return unfit(" has no vote until a block readmits it");
+    return ineligible(" has no vote until a block readmits it");
   }
   const paxos::Heartbeat& last = *core_.election.Last(node);
   if (last.leaving) {
-    return unfit(" is stopping");
+    return ineligible(" is stopping");
   }
-  return disks_.MayLead(last) ? Status::Ok() : unfit(" has a full disk");
+  return disks_.MayLead(last) ? Status::Ok() : ineligible(" has a full disk");
 }
 
-Slot Handover::Reached(NodeId node) const {
+Slot Handover::MatchedSlot(NodeId node) const {
   // A node sends no Accepted for blocks that it has fetched.
   return std::max(core_.leader->AcceptedBy(node, core_.election.IncarnationOf(node)),
                   core_.election.Last(node)->decided);
 }
 
-NodeId Handover::Successor() const {
+NodeId Handover::ChooseSuccessor() const {
   NodeId best = 0;
   for (const NodeId node : core_.election.peers()) {
-    if (CheckFit(node).ok() &&
-        Reached(node) + core_.options.recent_blocks >= core_.log().decided() &&
-        (best == 0 || Reached(node) >= Reached(best))) {
+    if (CheckEligible(node).ok() &&
+        MatchedSlot(node) + core_.options.recent_blocks >= core_.log().decided() &&
+        (best == 0 || MatchedSlot(node) >= MatchedSlot(best))) {
       best = node;
     }
   }

@@ -18,39 +18,39 @@ namespace cairn::replica {
 enum class Lane : std::uint8_t { kQuick, kLarge };
 
 /// Returns the approximate number of bytes that the message adds to a frame.
-[[nodiscard]] inline std::size_t SizeOf(const Message& message) {
+[[nodiscard]] inline std::size_t ApproximateSize(const Message& message) {
   return std::visit(
-      [](const auto& verb) -> std::size_t {
-        using Verb = std::decay_t<decltype(verb)>;
+      [](const auto& typed) -> std::size_t {
+        using Type = std::decay_t<decltype(typed)>;
         std::size_t bytes = 128;
-        if constexpr (requires { verb.blocks; }) {
-          for (const BlockPtr& block : verb.blocks) {
+        if constexpr (requires { typed.blocks; }) {
+          for (const BlockPtr& block : typed.blocks) {
             bytes += block->encoded.size();
           }
         }
-        if constexpr (std::is_same_v<Verb, paxos::Heartbeat>) {
-          bytes += verb.is_test ? kLargeMessageBytes : 0;
+        if constexpr (std::is_same_v<Type, paxos::Heartbeat>) {
+          bytes += typed.is_test ? kLargeMessageBytes : 0;
         }
-        if constexpr (std::is_same_v<Verb, paxos::Accept>) {
-          bytes += verb.block->encoded.size();
+        if constexpr (std::is_same_v<Type, paxos::Accept>) {
+          bytes += typed.block->encoded.size();
         }
-        if constexpr (std::is_same_v<Verb, ForwardWrite>) {
-          bytes += verb.request.key.size() + verb.request.value.size();
+        if constexpr (std::is_same_v<Type, ForwardWrite>) {
+          bytes += typed.request.key.size() + typed.request.value.size();
         }
-        if constexpr (std::is_same_v<Verb, ForwardAnswer>) {
-          bytes += verb.answer.value.size();
+        if constexpr (std::is_same_v<Type, ForwardAnswer>) {
+          bytes += typed.answer.value.size();
         }
-        if constexpr (std::is_same_v<Verb, paxos::Probe>) {
-          bytes += verb.renewed.size() * sizeof(api::LeaseId);
+        if constexpr (std::is_same_v<Type, paxos::Probe>) {
+          bytes += typed.renewed.size() * sizeof(api::LeaseId);
         }
-        if constexpr (std::is_same_v<Verb, TellAges>) {
-          bytes += verb.page.ages.size() * sizeof(LeaseAge);
+        if constexpr (std::is_same_v<Type, TellAges>) {
+          bytes += typed.page.ages.size() * sizeof(LeaseAge);
         }
-        if constexpr (std::is_same_v<Verb, AskStatement>) {
-          bytes += verb.question.from.size() + verb.question.to.size();
+        if constexpr (std::is_same_v<Type, AskStatement>) {
+          bytes += typed.question.from.size() + typed.question.to.size();
         }
-        if constexpr (std::is_same_v<Verb, Part>) {
-          bytes += verb.bytes.size();
+        if constexpr (std::is_same_v<Type, Part>) {
+          bytes += typed.bytes.size();
         }
         return bytes;
       },
@@ -59,22 +59,23 @@ enum class Lane : std::uint8_t { kQuick, kLarge };
 
 [[nodiscard]] inline Lane LaneOf(const Message& message) {
   const auto* beat = std::get_if<paxos::Heartbeat>(&message);
-  const bool of_the_log = (beat != nullptr && beat->behind_blocks) ||
-                          std::holds_alternative<paxos::Accept>(message) ||
-                          std::holds_alternative<paxos::AcceptSync>(message) ||
-                          std::holds_alternative<paxos::Blocks>(message);
-  return of_the_log || SizeOf(message) > kLargeMessageBytes ? Lane::kLarge : Lane::kQuick;
+  const bool is_log_message = (beat != nullptr && beat->behind_blocks) ||
+                              std::holds_alternative<paxos::Accept>(message) ||
+                              std::holds_alternative<paxos::AcceptSync>(message) ||
+                              std::holds_alternative<paxos::Blocks>(message);
+  return is_log_message || ApproximateSize(message) > kLargeMessageBytes ? Lane::kLarge
+                                                                         : Lane::kQuick;
 }
 
 /// Whether the message has enough block data for the network to track it (resend_limiter.h).
 [[nodiscard]] inline bool HasLargeBlocks(const Message& message) {
   return (std::holds_alternative<paxos::Accept>(message) ||
           std::holds_alternative<paxos::AcceptSync>(message)) &&
-         SizeOf(message) > kSmallBlockBytes;
+         ApproximateSize(message) > kSmallBlockBytes;
 }
 
 /// Whether the replica retransmits the message by itself, so that a full queue may drop it.
-[[nodiscard]] inline bool IsSaidAgain(const Message& message) {
+[[nodiscard]] inline bool IsRetransmitted(const Message& message) {
   return !std::holds_alternative<ForwardWrite>(message) &&
          !std::holds_alternative<ForwardRead>(message) &&
          !std::holds_alternative<ForwardAnswer>(message);

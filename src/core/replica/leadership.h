@@ -8,11 +8,11 @@
 namespace cairn::replica {
 
 struct Leadership {
-  Ballot ballot;                 ///< None if this process run has never led.
-  std::vector<NodeId> promised;  ///< The nodes that promised, this one included; ascending.
-  NodeId adopted_from = 0;       ///< The node whose log was adopted (R3); may be this node.
-  Slot decided = 0;              ///< The decided slot of that log, as known then.
-  Slot tip = 0;                  ///< The newest slot of that log.
+  Ballot ballot;                    ///< None if this process run has never led.
+  std::vector<NodeId> promised_by;  ///< The nodes that promised, this one included; ascending.
+  NodeId adopted_from = 0;          ///< The node whose log was adopted (R3); may be this node.
+  Slot decided = 0;                 ///< The decided slot of that log, as known then.
+  Slot tip = 0;                     ///< The newest slot of that log.
 };
 
 }  // namespace cairn::replica

@@ -11,7 +11,7 @@ namespace cairn::replica {
 std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
   switch (call.manage->kind) {
     case api::ManageCall::Kind::kLead:
-      return handover_.Pursue(call.manage->node, call.since);
+      return handover_.TransferTo(call.manage->node, call.since);
     case api::ManageCall::Kind::kUpgrade:
       return PursueUpgrade(call);
     case api::ManageCall::Kind::kRetain:
@@ -28,23 +28,25 @@ std::optional<api::Answer> Replica::Pursue(const Reads::Pending& call) {
 
 std::optional<api::Answer> Replica::PursueUpgrade(const Reads::Pending& call) {
   const ClusterVersion version = call.manage->version;
-  const bool lacks_table = LacksTable(core_, version);
+  const bool lacks_table = LacksMemberTable(core_, version);
   if (core_.machine->version() >= version && !lacks_table) {
     return UpgradedAnswer(core_);
   }
   // A change in flight may add a member, whose release must be checked too.
-  if (changes_.InFlight() || (!lacks_table && NextBlockHas(core_, version)) || handover_.active()) {
+  if (changes_.InFlight() || (!lacks_table && NextBlockHasVersion(core_, version)) ||
+      handover_.active()) {
     return std::nullopt;
   }
-  if (std::ranges::any_of(core_.members().all, [&](const Member& member) {
-        return core_.IsThere(member.id) && MayHaveNewBinary(core_, member.id, version, call.since);
+  if (std::ranges::any_of(core_.members().entries, [&](const Member& member) {
+        return core_.IsConnected(member.id) &&
+               MayHaveNewBinary(core_, member.id, version, call.since);
       })) {
     return std::nullopt;
   }
   const Status allowed = disks_.MayUseReserve() ? CheckUpgrade(core_, *call.manage)
                                                 : Status::Full(api::Describe(Assess().full));
   if (!allowed.ok()) {
-    return api::AnswerOf(allowed);
+    return api::AnswerFromStatus(allowed);
   }
   core_.acceptor.Extend(Seal(UpgradingRequests(core_, version, call.author)));
   AskAll();
@@ -56,11 +58,11 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   const bool prunes = wanted.kind == api::ManageCall::Kind::kPrune;
   const kv::Retention& retention = core_.machine->retention();
   if (const Status valid = CheckPolicy(wanted.policy); !valid.ok()) {
-    return api::AnswerOf(valid);
+    return api::AnswerFromStatus(valid);
   }
   if (prunes && wanted.slot > core_.log().decided()) {
-    return api::AnswerOf(Status::Usage("slot " + std::to_string(wanted.slot) +
-                                       " is not decided yet; nothing was pruned"));
+    return api::AnswerFromStatus(Status::Usage("slot " + std::to_string(wanted.slot) +
+                                               " is not decided yet; nothing was pruned"));
   }
   if (prunes && retention.agreed.slot > wanted.slot) {
     return api::Answer{
@@ -71,31 +73,32 @@ std::optional<api::Answer> Replica::PursueRetention(const Reads::Pending& call) 
   if (!prunes && retention.policy == wanted.policy) {
     return api::Answer{.message = {},
                        .slot = core_.machine->applied(),
-                       .value = "retain " + NameOfPolicy(wanted.policy) +
+                       .value = "retain " + FormatRetentionPolicy(wanted.policy) +
                                 (wanted.policy.drop_hashes ? " --drop-hashes" : "")};
   }
-  if (handover_.active() || AwaitsRetentionRecord(core_) ||
-      (prunes && transfer_.pruning().HasOrderFor(wanted.slot))) {
+  if (handover_.active() || HasUnappliedRetentionRecord(core_) ||
+      (prunes && transfer_.pruning().HasForcedCheckpointFor(wanted.slot))) {
     return std::nullopt;
   }
   if (!disks_.MayUseReserve()) {
     // If a majority has space, this leader steps down, and the call goes to the next leader.
     return disks_.MajorityHasReserve()
                ? std::nullopt
-               : std::optional(api::AnswerOf(Status::Full(api::Describe(Assess().full))));
+               : std::optional(api::AnswerFromStatus(Status::Full(api::Describe(Assess().full))));
   }
-  Request record = prunes ? CheckpointRequest({.ordered = true}, call.author)
-                          : RetainRequest(wanted.policy, call.author);
-  if (NextBlockHas(core_, VersionNeeded(record))) {  // Otherwise the call waits for ProposeFloor.
+  Request record = prunes ? MakeCheckpointRequest({.forced = true}, call.author)
+                          : MakeRetainRequest(wanted.policy, call.author);
+  if (NextBlockHasVersion(core_,
+                          RequiredVersion(record))) {  // Otherwise the call waits for ProposeFloor.
     ExtendForCluster(std::move(record));
   }
   return std::nullopt;
 }
 
 std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
-  MemberChanges::Step step = changes_.Pursue(*call.manage, call.author, call.since);
-  if (step.hands_over) {
-    return handover_.PursueAny(call.since);
+  MemberChanges::Step step = changes_.HandleCall(*call.manage, call.author, call.since);
+  if (step.needs_handover) {
+    return handover_.TransferToAny(call.since);
   }
   // A removal does not wait for a handover, or two nodes that are both being removed could pass
   // leadership back and forth.
@@ -105,7 +108,7 @@ std::optional<api::Answer> Replica::PursueMembers(const Reads::Pending& call) {
   }
   if (!disks_.MayUseReserve()) {
     const Status full = Status::Full(api::Describe(Assess().full));
-    return disks_.MajorityHasReserve() ? std::nullopt : std::optional(api::AnswerOf(full));
+    return disks_.MajorityHasReserve() ? std::nullopt : std::optional(api::AnswerFromStatus(full));
   }
   ExtendForCluster(*std::move(step.record));
   return std::nullopt;
@@ -126,7 +129,7 @@ void Replica::RunHandover() {
     return;
   }
   const bool was_active = handover_.active();
-  if (handover_.Run()) {
+  if (handover_.Poll()) {
     StopLeading();
     SendHeartbeats();
   } else if (handover_.active() && !was_active) {
@@ -150,12 +153,12 @@ void Replica::OnTakeOver(NodeId from, Incarnation incarnation, const paxos::Take
 void Replica::Leave() {
   handover_.Leave();
   candidate_.reset();
-  core_.beat_at = 0;  // heartbeats go out at once
+  core_.last_heartbeat_at = 0;  // heartbeats go out at once
 }
 
 bool Replica::HasLeft() const {
   const NodeId leader = core_.LeaderHint();
-  return handover_.leaving() && ((leader != 0 && !core_.leader) || !handover_.OthersCanGoOn());
+  return handover_.leaving() && ((leader != 0 && !core_.leader) || !handover_.OthersHaveQuorum());
 }
 
 }  // namespace cairn::replica

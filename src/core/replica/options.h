@@ -10,7 +10,7 @@
 #include "base/common/signers.h"
 #include "base/common/version.h"
 #include "core/paxos/election.h"
-#include "core/paxos/patience.h"
+#include "core/paxos/timeouts.h"
 #include "core/replica/effects.h"
 
 namespace cairn::replica {
@@ -22,8 +22,8 @@ struct Options {
   /// The nodes of the cluster file, by ascending id. A leader builds the first table from them.
   std::vector<Member> listed = {};
   paxos::Timing timing;
-  std::uint64_t seed = 0;  ///< For the jitter of elections.
-  std::uint64_t life = 0;  ///< Identifies this process run; not 0.
+  std::uint64_t seed = 0;    ///< For the jitter of elections.
+  std::uint64_t run_id = 0;  ///< Identifies this process run; not 0.
   /// See base/common/limits.h for the next five limits. None may be 0.
   std::size_t max_slots_in_flight = 0;
   std::size_t max_block_requests = 0;
@@ -33,19 +33,20 @@ struct Options {
   /// This directory belonged to a formed cluster or is to join one, so the node never helps to form
   /// another cluster, whatever it has lost since.
   bool was_member = false;
-  bool joins = false;  ///< The node has just found that cluster. Affects only its status.
-  SignerKey key = {};  ///< This incarnation's key for signing heads; zeros if none.
-  ClusterVersion speaks = kNewestVersion;  ///< The newest cluster version this node can run.
+  bool is_joining = false;    ///< The node has just found that cluster. Affects only its status.
+  SignerKey signer_key = {};  ///< This incarnation's key for signing heads; zeros if none.
+  ClusterVersion supported_version =
+      kNewestVersion;  ///< The newest cluster version this node can run.
   /// The minimum cluster version. Only tests lower it, to create the chains of older releases.
   ClusterVersion floor = kFloorVersion;
   /// Applying pauses after a turn has deleted this many keys (core/kv/key_budget.h); not 0.
-  std::size_t keys_a_turn = 2048;
+  std::size_t max_keys_per_turn = 2048;
   /// A follower accepts no further blocks while more bytes than this wait to be applied.
   std::size_t max_unapplied_bytes = std::size_t{16} << 20;
   /// Under the policy "compacted", a checkpoint is due after this many bytes of blocks, or after
   /// twice the size of the last checkpoint if that is more.
   std::uint64_t checkpoint_bytes = std::uint64_t{64} << 20;
-  Micros base_patience = 3600 * kSecond;       ///< P3: the longest wait for members and backups.
+  Micros base_move_timeout = 3600 * kSecond;   ///< P3: the longest wait for members and backups.
   Micros comparison_interval = 600 * kSecond;  ///< C2: the minimum time between regular rounds.
 };
 /// Returns options with the default limits. `seed` must be random; it also becomes the run id.
@@ -57,13 +58,13 @@ struct KnownHeads {
   std::string origin = {};             ///< The cluster key; empty until the chain names signers.
   std::vector<SignerList> lists = {};  ///< The list after each applied kIdentify request.
   std::vector<std::string> kept = {};  ///< The notes of the kept heads, smallest first.
-  std::set<Slot> complete = {};        ///< The first list, and recoveries that name all nodes.
-  Slot renewed = 0;                    ///< The last renewal (core/chain/recovery.h); 0 if none.
-  Slot missing = 0;  ///< An unreadable block that names signers; if set, no list is known.
+  std::set<Slot> complete_slots = {};  ///< The first list, and recoveries that name all nodes.
+  Slot renewal_slot = 0;               ///< The last renewal (core/chain/recovery.h); 0 if none.
+  Slot unreadable_slot = 0;  ///< An unreadable block that names signers; if set, no list is known.
 };
 
 /// The durable state that a node reads at startup.
-struct Recovered {
+struct RecoveredState {
   LedgerHead head;
   std::vector<BlockPtr> blocks;  ///< From at most head.decided to the tip.
   std::vector<Hole> holes;       ///< Ascending, without overlaps, up to head.decided.

@@ -20,7 +20,7 @@
 #include "core/chain/head.h"
 #include "core/chain/statement.h"
 #include "core/paxos/message.h"
-#include "core/replica/fencing/peer_memory.h"
+#include "core/replica/fencing/peer_run_tracker.h"
 #include "core/replica/leases/lease_messages.h"
 #include "core/replica/transfer/base_messages.h"
 
@@ -49,7 +49,7 @@ struct ForwardRead {
 };
 
 /// R7: "You remember more of me than I do: what is it, and which life does it accuse?" The sender
-/// does not vote until it has the answer (doubts.h).
+/// does not vote until it has the answer (suspicion_tracker.h).
 struct AskMemory {
   std::uint64_t number = 0;  ///< Random: only a node that was asked can answer.
 };
@@ -59,7 +59,7 @@ struct AskMemory {
 /// its successor is silent.
 struct TellMemory {
   std::uint64_t number = 0;
-  Seen seen;
+  SeenStamp seen;
 };
 
 /// Asks a node to sign the head of this size (heads.h). It does so as soon as it has applied as much.
@@ -115,13 +115,13 @@ struct Inbound {
   NodeId from = 0;
   Incarnation incarnation = 0;
   Message message;
-  Stamp stamp = {};  ///< Of the sender's memory.
-  Seen seen = {};    ///< What the sender remembers of this node.
-  Hash era = {};     ///< The sender's (era.h).
+  Stamp stamp = {};     ///< Of the sender's memory.
+  SeenStamp seen = {};  ///< What the sender remembers of this node.
+  Hash era = {};        ///< The sender's (era.h).
 };
 
 /// A message to a peer. The network adds sender, incarnation, cluster, era, version, the stamp of the
-/// ledger, and what Fencing::SeenOf says of the receiver.
+/// ledger, and what Fencing::SeenStampOf says of the receiver.
 struct Outbound {
   NodeId to = 0;
   Message message;

@@ -5,35 +5,36 @@
 
 namespace cairn::replica {
 
-bool QueueLoad::Load::Fits(std::size_t part) const {
-  return requests < kMaxQueuedRequests / part && bytes < kMaxQueuedBytes / part;
+bool QueueLoad::Load::HasCapacity(std::size_t divisor) const {
+  return requests < kMaxQueuedRequests / divisor && bytes < kMaxQueuedBytes / divisor;
 }
 
 void QueueLoad::Add(const Author& author, std::size_t bytes) {
-  ++all_.requests;
-  all_.bytes += bytes;
+  ++total_.requests;
+  total_.bytes += bytes;
   if (!author.IsNone()) {
-    Load& own = of_authors_[author];
-    ++own.requests;
-    own.bytes += bytes;
+    Load& author_load = by_author_[author];
+    ++author_load.requests;
+    author_load.bytes += bytes;
   }
 }
 
 void QueueLoad::Remove(const Author& author, std::size_t bytes) {
-  CAIRN_CHECK(all_.requests > 0 && all_.bytes >= bytes, "what leaves a queue was in it");
-  --all_.requests;
-  all_.bytes -= bytes;
-  if (const auto own = of_authors_.find(author); own != of_authors_.end()) {
-    own->second.bytes -= bytes;
-    if (--own->second.requests == 0) {
-      of_authors_.erase(own);
+  CAIRN_CHECK(total_.requests > 0 && total_.bytes >= bytes, "what leaves a queue was in it");
+  --total_.requests;
+  total_.bytes -= bytes;
+  if (const auto author_load = by_author_.find(author); author_load != by_author_.end()) {
+    author_load->second.bytes -= bytes;
+    if (--author_load->second.requests == 0) {
+      by_author_.erase(author_load);
     }
   }
 }
 
-bool QueueLoad::HasRoomFor(const Author& author) const {
-  const auto own = of_authors_.find(author);
-  return !IsFull() && (own == of_authors_.end() || own->second.Fits(kAuthorPart));
+bool QueueLoad::HasCapacityFor(const Author& author) const {
+  const auto author_load = by_author_.find(author);
+  return !IsFull() &&
+         (author_load == by_author_.end() || author_load->second.HasCapacity(kAuthorPart));
 }
 
 }  // namespace cairn::replica

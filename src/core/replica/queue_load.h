@@ -16,9 +16,9 @@ class QueueLoad {
   void Remove(const Author& author, std::size_t bytes);
   void Clear() { *this = {}; }
 
-  [[nodiscard]] std::size_t bytes() const { return all_.bytes; }
-  [[nodiscard]] bool IsFull() const { return !all_.Fits(1); }
-  [[nodiscard]] bool HasRoomFor(const Author& author) const;
+  [[nodiscard]] std::size_t bytes() const { return total_.bytes; }
+  [[nodiscard]] bool IsFull() const { return !total_.HasCapacity(1); }
+  [[nodiscard]] bool HasCapacityFor(const Author& author) const;
 
  private:
   struct Load {
@@ -26,11 +26,11 @@ class QueueLoad {
     std::size_t bytes = 0;
 
     /// Whether this load is below the queue's limits divided by `divisor`.
-    [[nodiscard]] bool Fits(std::size_t part) const;
+    [[nodiscard]] bool HasCapacity(std::size_t divisor) const;
   };
 
-  Load all_;
-  std::map<Author, Load> of_authors_;  // Has no empty entries.
+  Load total_;
+  std::map<Author, Load> by_author_;  // Has no empty entries.
 };
 
 }  // namespace cairn::replica

@@ -27,7 +27,8 @@ void MoveInto(std::vector<T>& from, std::vector<T>& to) {
 
 }  // namespace
 
-Replica::Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now)
+Replica::Replica(Options options, const RecoveredState& recovered, kv::StateMachine* machine,
+                 Micros now)
     : core_(std::move(options), recovered, machine, now),
       disks_(core_),
       requests_(
@@ -61,13 +62,13 @@ void Replica::Tick(Micros now, Micros wall) {
   if (comparison_.is_outvoted() && !Ended()) {
     return core_.Exit({ExitReason::Kind::kWrongState});
   }
-  stuck_links_.Tick(transfer_.learner().arrivals());
+  stuck_links_.Tick(transfer_.block_fetcher().arrivals());
   HandOnRequests();
   if (core_.leader) {
     AskAll();
     KeepLeading();
     if (StuckOnFullDisks()) {
-      requests_.RefuseReadsForWantOfRoom();
+      requests_.RefuseReadsOnFullDisks();
     }
   } else {
     ConsiderElection();
@@ -75,16 +76,16 @@ void Replica::Tick(Micros now, Micros wall) {
   // A long wait delays the answers to keep-alives, so leases must not age meanwhile.
   requests_.lease_times().Tick(core_.leader && IsSatisfied() &&
                                backpressure().current_wait() < core_.options.timing.silence);
-  requests_.LookAtLeases();
+  requests_.PollLeases();
   if (candidate_ && candidate_->HasPromised(core_.options.self) && core_.now >= next_prepare_) {
     SendPrepares();
   }
-  if (core_.now >= core_.beat_at + core_.options.timing.heartbeat ||
+  if (core_.now >= core_.last_heartbeat_at + core_.options.timing.heartbeat ||
       IsSatisfied() != was_satisfied_) {
     SendHeartbeats();
     requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
   }
-  if (const NodeId silent = requests_.GiveUpWaiting(); silent != 0) {
+  if (const NodeId silent = requests_.ExpireWaiting(); silent != 0) {
     stuck_links_.Suspect(silent);
   }
   fencing_.Tick();
@@ -99,7 +100,7 @@ void Replica::Step(const Inbound& inbound) {
     return;
   }
   core_.refusal = api::Refusal::kNone;
-  if (VersionToRead(inbound.message) > core_.options.speaks) {
+  if (VersionToRead(inbound.message) > core_.options.supported_version) {
     return;  // like a message that this program can't decode
   }
   if (!Accepts(inbound)) {
@@ -107,9 +108,9 @@ void Replica::Step(const Inbound& inbound) {
     return;
   }
   if (!core_.IsPeer(inbound.from)) {
-    core_.Welcome(inbound.from);
+    core_.AddGuest(inbound.from);
   }
-  core_.election.OnWord(inbound.from, inbound.incarnation, inbound.stamp.life, core_.now);
+  core_.election.OnWord(inbound.from, inbound.incarnation, inbound.stamp.run_id, core_.now);
   stuck_links_.OnMessage(inbound);
   Dispatch(inbound);
   FollowMembers();
@@ -123,10 +124,10 @@ void Replica::Step(const Inbound& inbound) {
 }
 
 bool Replica::Accepts(const Inbound& inbound) {
-  const Fencing::Verdict verdict = fencing_.Judge(inbound);
+  const Fencing::Verdict verdict = fencing_.Check(inbound);
   if (verdict.era_changed) {
     // What peers have sent so far is of a lost history, which may continue the restored blocks.
-    transfer_.Forget();
+    transfer_.Reset();
     core_.election.ForgetHeartbeats();
     candidate_.reset();
   }
@@ -160,8 +161,8 @@ Effects Replica::TakeEffects() {
                                 core_.log().tip(), core_.log().decided()};
     core_.effects.write.blocks = std::move(changes.blocks);
     transfer_.CompleteWrite();
-    core_.effects.write.only_appends =
-        changes.only_appends && core_.Formed() && !Ended() && core_.effects.write.repaired.empty();
+    core_.effects.write.only_appends = changes.only_appends && core_.IsFormed() && !Ended() &&
+                                       core_.effects.write.repaired.empty();
     writing_since_ = core_.now;
   }
   return std::exchange(core_.effects, {});
@@ -171,7 +172,7 @@ bool Replica::ShouldStoreDecided() const {
   // The leader goes first. If all disks stall, its followers then stall too, and do not replace it.
   const Micros due = idle_from_ + (core_.leader ? kStoreDecidedAfter * 3 / 4 : kStoreDecidedAfter);
   // R7: a suspected old copy must not raise the number of commits by which its peers recognize it.
-  return core_.log().decided() > durable_.decided && core_.now >= due && disks_.HasRoom() &&
+  return core_.log().decided() > durable_.decided && core_.now >= due && disks_.HasFreeSpace() &&
          !Doubted();
 }
 
@@ -227,7 +228,7 @@ void Replica::Acknowledge() {
     return;
   }
   const Slot tip = std::min(core_.acceptor.matched(), durable_.tip);
-  accepted_.Said({core_.acceptor.accepted(), tip}, RepeatAfter(), core_.now);
+  accepted_.OnSent({core_.acceptor.accepted(), tip}, RepeatAfter(), core_.now);
   core_.SendEarly(ack_to_, paxos::Accepted{core_.acceptor.accepted(), tip});
   if (tip == core_.acceptor.matched()) {
     ack_to_ = 0;
@@ -245,7 +246,7 @@ void Replica::Apply(Effects* effects) {
   effects->hash_state = comparison_.BeginHashing();
   transfer_.AfterApply();
   requests_.ServeReads();
-  requests_.ServeAdmins([this](const Reads::Pending& call) { return Pursue(call); });
+  requests_.ServeAdminCalls([this](const Reads::Pending& call) { return Pursue(call); });
   AnswerDeferredBehinds();
   RunHandover();
   heads_.Run();
@@ -286,7 +287,7 @@ bool Replica::HasWork() const {
   const bool can_seal = MaySeal() && !requests_.IsBatching();
   const bool can_probe = core_.leader && requests_.reads().waiting() &&
                          !core_.leader->ProbeUnderWay() && core_.leader->Ready(core_.log()) &&
-                         core_.Formed();
+                         core_.IsFormed();
   const bool needs_the_disk =
       core_.acceptor.changed() || !core_.effects.after_sync.empty() || transfer_.HasWork();
   return (writing_since_ ? AwaitsCommit() : needs_the_disk) || can_seal || can_probe ||
@@ -306,11 +307,11 @@ bool Replica::IsIdle() const {
   const bool hears = leader == 0 || core_.now <= core_.election.HeardAt(leader) +
                                                      3 * core_.options.timing.heartbeat;
   const Member* const own = core_.members().Find(core_.options.self);
-  const bool has_its_role =
-      !core_.members().open && (IsVoter() || (own != nullptr && own->role == MemberRole::kLearner));
+  const bool has_its_role = !core_.members().change_pending &&
+                            (IsVoter() || (own != nullptr && own->role == MemberRole::kLearner));
   return was_satisfied_ && core_.now - followed_since_ >= core_.options.timing.settled && told &&
          hears && log.tip() == log.decided() && beat_decided_ == log.decided() &&
-         core_.machine->applied() == log.decided() && core_.GoalSlot() <= log.decided() &&
+         core_.machine->applied() == log.decided() && core_.MaxPeerDecided() <= log.decided() &&
          requests_.empty() && !transfer_.busy() && has_its_role && !writing_since_ &&
          statements_.IsIdle() && !HasWork();
 }
@@ -319,21 +320,21 @@ bool Replica::IsBatching() const { return MaySeal() && requests_.IsBatching(); }
 
 void Replica::HandOnRequests() {
   // While the cluster forms, a leader can decide nothing: treat requests as if there were none.
-  const NodeId leader = core_.Formed() ? core_.LeaderHint() : 0;
+  const NodeId leader = core_.IsFormed() ? core_.LeaderHint() : 0;
   Ballot ballot;
   if (core_.leader && leader != 0) {
     ballot = core_.leader->ballot();
   } else if (leader != 0) {
     ballot = core_.election.Last(leader)->promised;
   }
-  requests_.Follow(leader, ballot);
+  requests_.FollowLeader(leader, ballot);
   if (std::exchange(followed_, ballot) != ballot) {
     followed_since_ = core_.now;
   }
 }
 
 void Replica::FollowMembers() {
-  core_.FollowMembers();
+  core_.UpdateContacts();
   if (std::exchange(contacts_number_, contacts().number) == contacts().number) {
     return;
   }
@@ -344,9 +345,9 @@ void Replica::FollowMembers() {
   }
 }
 
-void Replica::SetRoom(Room room) {
-  if (disks_.SetRoom(room)) {
-    core_.beat_at = 0;  // heartbeats go out at once: the leader must know
+void Replica::SetRoom(DiskSpace room) {
+  if (disks_.SetSpace(room)) {
+    core_.last_heartbeat_at = 0;  // heartbeats go out at once: the leader must know
   }
 }
 
@@ -368,7 +369,7 @@ bool Replica::IsSatisfied() const {
 }
 
 void Replica::KeepLeading() {
-  if (!IsVoter() || core_.BesideACluster()) {
+  if (!IsVoter() || core_.MissedForming()) {
     // R7: it led as a newcomer, and now knows that a chain exists. Or R12: its removal is decided.
     StopLeading();
     return;
@@ -377,7 +378,8 @@ void Replica::KeepLeading() {
     // R8: a leader that lost its majority steps down, and its heartbeats say so.
     if (unsupported_since_ == 0) {
       unsupported_since_ = core_.now;
-    } else if (core_.now - unsupported_since_ > core_.AtLeast(core_.options.timing.deference)) {
+    } else if (core_.now - unsupported_since_ >
+               core_.QuorumRttAtLeast(core_.options.timing.deference)) {
       StopLeading();
     }
     return;
@@ -387,7 +389,7 @@ void Replica::KeepLeading() {
     StopLeading();  // the others can go on without this disk
     return;
   }
-  if (stuck_links_.MustGiveWay()) {
+  if (stuck_links_.MustStepDown()) {
     StopLeading();
     return;
   }
@@ -399,10 +401,10 @@ void Replica::KeepLeading() {
     BeginElection();
     return;
   }
-  if (disks_.HasRoom()) {
+  if (disks_.HasFreeSpace()) {
     ProposeForming();
   }
-  if (disks_.HasRoom() || disks_.MayUseReserve()) {
+  if (disks_.HasFreeSpace() || disks_.MayUseReserve()) {
     ProposeFloor();
     ProposeReadmission();
     ProposeSigners();
@@ -413,12 +415,12 @@ void Replica::KeepLeading() {
 void Replica::ConsiderElection() {
   // A node whose disk is full leads only if too few nodes have room for writes, and then for reads.
   const paxos::Log& log = core_.log();
-  const bool able = disks_.MayLead() || (disks_.HasNone() && !disks_.MajorityHasReserve() &&
+  const bool able = disks_.MayLead() || (disks_.IsExhausted() && !disks_.MajorityHasReserve() &&
                                          !core_.election.LongerNeighbour(core_.acceptor.accepted(),
                                                                          log.tip(), core_.now));
-  const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.BesideACluster() &&
+  const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.MissedForming() &&
                          !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
-                         stuck_links_.ReachesQuorum() && core_.GreatestBase() <= log.decided();
+                         stuck_links_.ReachesQuorum() && core_.MaxPeerBase() <= log.decided();
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
     next_stand_ = 0;
@@ -431,7 +433,7 @@ void Replica::ConsiderElection() {
     unled_since_ = core_.now;
     const bool defer =
         core_.election.BetterNeighbour(core_.acceptor.accepted(), log.tip(), core_.now);
-    const Micros lead = core_.AtLeast(core_.options.timing.deference);
+    const Micros lead = core_.QuorumRttAtLeast(core_.options.timing.deference);
     next_stand_ = std::max(next_stand_, core_.now + (defer ? lead + core_.Random(lead) : 0));
   }
   if (core_.now >= next_stand_) {
@@ -459,10 +461,10 @@ void Replica::BeginElection() {
   candidate_.emplace(ballot);
   // Each failed election leaves more time for the next one, whichever node begins it: the messages
   // of an abandoned election delay those of the next.
-  const Micros time = core_.ElectionTime() << std::min(tries_, kMostDoublings);
+  const Micros time = core_.ElectionTimeout() << std::min(tries_, kMostDoublings);
   ++tries_;
   next_stand_ = core_.now + time + core_.Random(time);
-  prepare_pause_ = core_.AtLeast(core_.options.timing.heartbeat);
+  prepare_pause_ = core_.QuorumRttAtLeast(core_.options.timing.heartbeat);
   SendPrepares();
 }
 
@@ -508,19 +510,19 @@ paxos::Heartbeat Replica::Beat() const {
                         .accepted = core_.acceptor.accepted(),
                         .tip = log.tip(),
                         .decided = log.decided(),
-                        .full = !disks_.HasRoom(),
+                        .full = !disks_.HasFreeSpace(),
                         .sent = core_.now,
-                        .signer_key = core_.options.key,
+                        .signer_key = core_.options.signer_key,
                         .watched = core_.now < watched_until_,
-                        .speaks = core_.options.speaks,
-                        .version = VersionToTell(core_),
+                        .speaks = core_.options.supported_version,
+                        .version = AdvertisedVersion(core_),
                         .leaving = handover_.leaving(),
                         .base = core_.base.slot,
-                        .reserve = !disks_.HasRoom() && !disks_.HasNone(),
-                        .kept = heads_.stored(),
+                        .reserve = !disks_.HasFreeSpace() && !disks_.IsExhausted(),
+                        .kept = heads_.stored_size(),
                         .wall = core_.wall};
   beat.lacks_cluster_key = core_.lacks_cluster_key;
-  transfer_.pruning().Tell(&beat);
+  transfer_.pruning().FillHeartbeat(&beat);
   return beat;
 }
 
@@ -534,20 +536,20 @@ void Replica::SendHeartbeats() {
   }
   was_satisfied_ = IsSatisfied();
   paxos::Heartbeat beat = Beat();
-  beat.digests = comparison_.Beat();
-  core_.beat_at = core_.now;
+  beat.digests = comparison_.PrepareHeartbeat();
+  core_.last_heartbeat_at = core_.now;
   beat_decided_ = beat.decided;
   // A follower that gets this one behind the blocks, and lacks some, says so.
-  const Repetition::Word tip = {beat.promised, beat.tip};
+  const RetransmitTimer::Position tip = {beat.promised, beat.tip};
   const bool also_behind_blocks =
       core_.leader && tip_said_.IsDue(tip, core_.options.timing.heartbeat / 2, core_.now);
   if (also_behind_blocks) {
-    tip_said_.Said(tip, core_.options.timing.heartbeat / 2, core_.now);
+    tip_said_.OnSent(tip, core_.options.timing.heartbeat / 2, core_.now);
   }
   for (const NodeId node : core_.election.peers()) {
     core_.election.Echo(node, core_.now, &beat.echo, &beat.held);
     beat.forked = fencing_.ForkedRunOf(node);
-    stuck_links_.Tell(node, &beat);
+    stuck_links_.FillHeartbeat(node, &beat);
     core_.Send(node, beat);
     beat.is_test = stuck_links_.TakeTestRequest(node);
     if (also_behind_blocks || beat.is_test) {

@@ -38,7 +38,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/situation.h"
+#include "api/node_condition.h"
 #include "api/status_report.h"
 #include "core/paxos/candidate.h"
 #include "core/replica/client_requests.h"
@@ -50,8 +50,8 @@
 #include "core/replica/members/member_changes.h"
 #include "core/replica/proofs/heads.h"
 #include "core/replica/proofs/statements.h"
-#include "core/replica/repetition.h"
-#include "core/replica/resends.h"
+#include "core/replica/resend_limiter.h"
+#include "core/replica/retransmit_timer.h"
 #include "core/replica/state_comparison.h"
 #include "core/replica/stuck_links.h"
 #include "core/replica/thrifty_quorum.h"
@@ -66,7 +66,7 @@ inline constexpr Micros kWatchedAfterWrite = 300'000;
 class Replica {
  public:
   /// `machine` has applied exactly head.decided blocks; it is not owned.
-  Replica(Options options, const Recovered& recovered, kv::StateMachine* machine, Micros now);
+  Replica(Options options, const RecoveredState& recovered, kv::StateMachine* machine, Micros now);
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
 
@@ -118,15 +118,15 @@ class Replica {
   void Campaign();
 
   /// Sets what the disk has room for, as last measured. A node whose disk is full keeps its data
-  /// and serves reads, but takes no new block, unless too few others have room (MayTake).
-  void SetRoom(Room room);
+  /// and serves reads, but takes no new block, unless too few others have room (MayStoreBlock).
+  void SetRoom(DiskSpace room);
   /// Sets whether the ledger's flushes are behind its commits, as last measured.
   void SetFlushBehind(bool is_behind) { disks_.backpressure().SetFlushBehind(is_behind); }
   [[nodiscard]] const Backpressure& backpressure() const { return disks_.backpressure(); }
 
   /// A peer says that this node was removed at that slot. This is advice: it changes no durable state, and
   /// counts only while the node hears no leader and no quorum.
-  void NoteRemoved(Slot slot) { core_.NoteRemoved(slot); }
+  void NoteRemoved(Slot slot) { core_.OnRemovalNotice(slot); }
   /// The slot at which this node was removed, by its chain or by such advice; 0: it was not.
   [[nodiscard]] Slot removed() const { return core_.RemovedAt(); }
   [[nodiscard]] bool IsRemovalDone() const { return core_.IsRemovalDone(); }
@@ -148,7 +148,7 @@ class Replica {
   /// Signed heads: clients ask for them, and the driver passes on this node's signatures.
   [[nodiscard]] const Heads& heads() const { return heads_; }
   [[nodiscard]] Heads& heads() { return heads_; }
-  /// Signed answers under a head. The driver lends its stored data to Statements::Work.
+  /// Signed answers under a head. The driver lends its stored data to Statements::RunJobs.
   [[nodiscard]] const Statements& statements() const { return statements_; }
   [[nodiscard]] Statements& statements() { return statements_; }
   /// The driver reports the digest of the state here.
@@ -164,7 +164,7 @@ class Replica {
   /// Sets how many bytes of answers the network can take for the node now. Without room, the leader
   /// answers no more reads of that node until there is room again; other nodes do not wait for
   /// that. If this is never called for a node, there is no limit.
-  void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerRoom(node, bytes); }
+  void SetAnswerRoom(NodeId node, std::size_t bytes) { requests_.SetAnswerCapacity(node, bytes); }
 
   /// Sets whether the node has yet to receive a message that HasLargeBlocks. Call it before each Apply.
   void SetBlocksInTransit(NodeId node, bool any) { resends_.SetInTransit(node, any); }
@@ -192,7 +192,7 @@ class Replica {
   /// usual time between heartbeats is over. So each idle node answers the first heartbeat that wakes
   /// it, and all of them soon wake at the same time.
   [[nodiscard]] Micros NextHeartbeat() const {
-    return core_.beat_at + 5 * core_.options.timing.heartbeat / 2;
+    return core_.last_heartbeat_at + 5 * core_.options.timing.heartbeat / 2;
   }
   /// Whether the leader waits for more requests: it will have work within a millisecond.
   [[nodiscard]] bool IsBatching() const;
@@ -202,7 +202,7 @@ class Replica {
   [[nodiscard]] api::MembersStatus ReportMembers() const;
   /// The voters whose vote is known to survive the loss of any other node. Only these may be reported as voting.
   [[nodiscard]] Incarnations ConfirmedVoters() const;
-  [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return requests_.Queue(); }
+  [[nodiscard]] std::vector<api::QueueEntry> Queue() const { return requests_.DescribeQueue(); }
   /// Whether this node has heard the other one lately.
   [[nodiscard]] bool Hears(NodeId node) const { return core_.election.Heard(node, core_.now); }
   /// The node that leads, as far as this one knows; 0 if none does.
@@ -210,8 +210,8 @@ class Replica {
   /// Whether this node will learn what is decided: a leader's blocks arrive, and its disk takes them.
   [[nodiscard]] bool Learns() const {
     const NodeId leader = LeaderHint();
-    return leader != 0 && !stuck_links_.IsStuck(leader, core_.options.self) && disks_.MayTake() &&
-           !backpressure().IsHung();
+    return leader != 0 && !stuck_links_.IsStuck(leader, core_.options.self) &&
+           disks_.MayStoreBlock() && !backpressure().IsHung();
   }
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
@@ -333,7 +333,7 @@ class Replica {
   }
 
   // For people (describe.cc).
-  [[nodiscard]] api::Situation Assess() const;
+  [[nodiscard]] api::NodeCondition Assess() const;
   /// Whether this node leads, but its adopted log can't be decided because disks are full.
   [[nodiscard]] bool StuckOnFullDisks() const;
 
@@ -353,7 +353,7 @@ class Replica {
   Micros idle_from_;                     // Without another write, the disk is idle from then on.
   std::optional<Micros> writing_since_;  // set from TakeEffects with a write until its OnDurable
   std::optional<paxos::Candidate> candidate_;
-  Resends resends_;
+  ResendLimiter resends_;
   ThriftyQuorum block_quorum_;
   ThriftyQuorum probe_quorum_;
   std::uint64_t probe_at_tick_ = 0;        // the number of the probe round at the last tick
@@ -376,9 +376,9 @@ class Replica {
   Micros hopeful_until_ = 0;      // until then a candidate with this node's promise may win
   Micros unsupported_since_ = 0;  // 0: supported
   Micros unled_since_ = 0;        // 0: no reason to stand for election
-  Repetition behind_;             // of Behind and Accepted, as a follower
-  Repetition accepted_;
-  Repetition tip_said_;  // behind the blocks, as a leader
+  RetransmitTimer behind_;        // of Behind and Accepted, as a follower
+  RetransmitTimer accepted_;
+  RetransmitTimer tip_said_;  // behind the blocks, as a leader
   bool was_satisfied_ = false;
 };
 

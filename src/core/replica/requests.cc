@@ -269,7 +269,7 @@ void Reads::BeginRound(Slot decided) {
   CAIRN_CHECK(in_round_.empty(), "reads are confirmed by one round at a time");
   in_round_ = std::move(waiting_);
   waiting_.clear();
-  for (std::size_t left = kMostRenewals; admits_leases_ && left > 0 && !of_leases_.empty();
+  for (std::size_t left = kMaxRenewalsPerProbe; admits_leases_ && left > 0 && !of_leases_.empty();
        --left) {
     in_round_.push_back(std::move(of_leases_.front()));
     of_leases_.pop_front();

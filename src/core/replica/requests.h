@@ -112,7 +112,7 @@ class Proposals {
   /// slot > 0.
   std::vector<Request> TakeBatch(
       Slot slot, std::size_t max_requests, std::size_t max_bytes,
-      const Load& load = [](const Request& request) { return api::LoadOf(request); });
+      const Load& load = [](const Request& request) { return api::ApplyCost(request); });
   /// The request is decided. Returns who must be told.
   std::vector<Origin> Finish(ClientId client, Sequence sequence);
   /// The block at `slot` refused the request. Returns who must be told: nobody if the request is in
@@ -176,7 +176,7 @@ class Reads {
   /// Of all reads that are here.
   [[nodiscard]] const QueueLoad& load() const { return load_; }
   /// Begins a round for all reads that wait now; they read at slot `decided` or later. It takes
-  /// kMostRenewals calls about leases at most. Requires: no read is in a round.
+  /// kMaxRenewalsPerProbe calls about leases at most. Requires: no read is in a round.
   void BeginRound(Slot decided);
   [[nodiscard]] std::vector<Pending>& in_round() { return in_round_; }
   /// The round is confirmed.

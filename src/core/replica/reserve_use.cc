@@ -13,7 +13,7 @@ namespace cairn::replica {
 namespace {
 
 /// Bounds the search for a range's first key. A range with more tombstones counts as non-empty.
-constexpr std::size_t kMostErasedKeys = 1024;
+constexpr std::size_t kMaxSkippedTombstones = 1024;
 /// A larger transaction could take more space than it frees.
 constexpr std::size_t kMaxFreeingBytes = std::size_t{64} << 10;
 
@@ -21,7 +21,7 @@ bool HasAnyKey(const kv::Store& store, const api::KeySpan& keys) {
   if (!keys.to) {
     return store.GetHead(keys.from).has_value();
   }
-  if (!store.PassErased(keys.from, *keys.to, kMostErasedKeys)) {
+  if (!store.SkipErased(keys.from, *keys.to, kMaxSkippedTombstones)) {
     return true;
   }
   bool found = false;
@@ -41,7 +41,7 @@ bool WouldDelete(const api::Transaction& transaction, const kv::Store& store) {
       return false;
     }
     const std::optional<api::Entry> entry = store.Get(compare.keys.from);
-    holds = entry ? kv::Holds(compare, *entry) : kv::HoldsWithoutKey(compare);
+    holds = entry ? kv::CompareHolds(compare, *entry) : kv::CompareHoldsWithoutKey(compare);
     if (!holds) {
       break;
     }
@@ -69,7 +69,7 @@ bool OnlyDeletes(std::string_view encoded, const kv::Store& store) {
 
 bool FreesSpace(const Request& request, const kv::StateMachine& machine) {
   if (request.op == Op::kRevoke) {
-    const std::optional<api::LeaseEnd> end = api::DecodeRevoke(request.value);
+    const std::optional<api::LeaseRevoke> end = api::DecodeRevoke(request.value);
     return end && machine.leases().Has(end->id);
   }
   if (request.op == Op::kCompact) {

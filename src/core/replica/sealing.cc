@@ -15,26 +15,26 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
   const paxos::Log& log = core_.log();
   BlockPtr block =
       chain::Seal(log.tip() + 1, log.tip_hash(), core_.BlockTime(), std::move(requests));
-  core_.paced_at = core_.now;
+  core_.last_block_at = core_.now;
   return block;
 }
 
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
   // During a commit, requests collect for one larger block, which could not be decided any sooner.
-  return core_.leader && !writing_since_ && !handover_.active() && !changes_.HoldsBlocks() &&
-         core_.Formed() && requests_.queued() && disks_.MayLead() &&
+  return core_.leader && !writing_since_ && !handover_.active() && !changes_.IsPausingWrites() &&
+         core_.IsFormed() && requests_.HasQueuedWrites() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          !core_.machine->paused() && backpressure().MaySeal() &&
-         NextBlockHas(core_, core_.options.floor);
+         NextBlockHasVersion(core_, core_.options.floor);
 }
 
 void Replica::SealBlocks() {
-  if (!core_.leader || !core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
+  if (!core_.leader || !core_.IsFormed() || core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
-  if (requests_.queued() && !disks_.RoomForWrites()) {
-    requests_.RefuseWritesForWantOfRoom();
+  if (requests_.HasQueuedWrites() && !disks_.HasSpaceForWrites()) {
+    requests_.RefuseWritesOnFullDisks();
   }
   if (!disks_.MayLead()) {
     return;  // another node will lead in a moment
@@ -84,7 +84,7 @@ void Replica::ApplyDecided(Effects* effects) {
   }
   std::size_t requests = 0;
   std::size_t bytes = 0;
-  kv::KeyBudget keys(core_.options.keys_a_turn);
+  kv::KeyBudget keys(core_.options.max_keys_per_turn);
   // Stop after finishing a paused block, so that waiting reads run before the next block can pause.
   const Slot last = core_.machine->paused() ? core_.machine->applied() + 1 : LastToApply();
   while (core_.machine->applied() < last && requests < kRequestsATurn && bytes < kBytesATurn &&
@@ -110,9 +110,9 @@ void Replica::ApplyDecided(Effects* effects) {
 
 void Replica::StartProbe() {
   Reads& reads = requests_.reads();
-  requests_.lease_times().Run();
-  reads.AdmitLeases(requests_.lease_times().Serves());
-  if (!core_.leader || !core_.Formed() || !reads.waiting() || core_.leader->ProbeUnderWay() ||
+  requests_.lease_times().MakeProgress();
+  reads.AdmitLeases(requests_.lease_times().IsServing());
+  if (!core_.leader || !core_.IsFormed() || !reads.waiting() || core_.leader->ProbeUnderWay() ||
       !core_.leader->Ready(core_.log())) {
     return;
   }

@@ -27,7 +27,7 @@ StateComparison::StateComparison(Core& core) : core_(core), confirmed_at_(core.n
   }
 }
 
-void StateComparison::Request() {
+void StateComparison::RequestRound() {
   ++requested_;
   attempts_ = 0;
   retry_at_ = 0;
@@ -45,9 +45,9 @@ void StateComparison::OnApplied(const Block& block, std::span<const kv::Outcome>
     const std::uint64_t value =
         kv::DigestOutcomes(newest.digest.value, outcomes, core_.machine->last_effects());
     newest = {block.slot(), {TagOfBlock(block.hash), value}};
-  } else if (hashing_ || hashed_.state.slot != 0) {
+  } else if (hashing_ || last_hashing_.state.slot != 0) {
     // This node started within that second, so only another round can cover the block.
-    Request();
+    RequestRound();
   }
 }
 
@@ -55,11 +55,11 @@ void StateComparison::OnHeartbeat(const paxos::Heartbeat& heartbeat) {
   const paxos::StateDigests& digests = heartbeat.digests;
   if (heartbeat.leading && heartbeat.promised == core_.acceptor.promised() &&
       digests.round > (heartbeat.promised == round_ballot_ ? round_ : 0)) {
-    Join(heartbeat.promised, digests.round, digests.round_slot);
+    JoinRound(heartbeat.promised, digests.round, digests.round_slot);
   }
 }
 
-void StateComparison::Join(const Ballot& ballot, Micros round, Slot slot) {
+void StateComparison::JoinRound(const Ballot& ballot, Micros round, Slot slot) {
   round_ballot_ = ballot;
   round_ = round;
   round_slot_ = slot;
@@ -71,7 +71,7 @@ void StateComparison::Join(const Ballot& ballot, Micros round, Slot slot) {
 }
 
 void StateComparison::BackOff() {
-  retry_at_ = core_.now + (core_.AtLeast(std::max(hash_time_, kSecond / 2)) << attempts_);
+  retry_at_ = core_.now + (core_.QuorumRttAtLeast(std::max(hash_time_, kSecond / 2)) << attempts_);
 }
 
 bool StateComparison::IsDue() const {
@@ -91,11 +91,11 @@ bool StateComparison::BeginHashing() {
 
 void StateComparison::OnHashed(std::optional<std::uint64_t> digest) {
   const Hashing done = std::exchange(hashing_, std::nullopt).value_or(Hashing{});
-  hash_time_ = core_.now - done.began;
+  hash_time_ = core_.now - done.started_at;
   BackOff();
   if (digest) {
-    hashed_ = done;
-    hashed_.state.digest.value = *digest;
+    last_hashing_ = done;
+    last_hashing_.state.digest.value = *digest;
     is_confirmed_ = false;
   }
 }
@@ -107,23 +107,23 @@ const paxos::StateDigests* StateComparison::DigestsOf(NodeId node) const {
 }
 
 bool StateComparison::AnyPeerHas(bool paxos::StateDigests::* flag) const {
-  return std::ranges::any_of(core_.members().all, [&](const Member& member) {
+  return std::ranges::any_of(core_.members().entries, [&](const Member& member) {
     const paxos::StateDigests* const digests = DigestsOf(member.id);
     return digests != nullptr && digests->*flag;
   });
 }
 
-paxos::StateDigests StateComparison::Beat() {
+paxos::StateDigests StateComparison::PrepareHeartbeat() {
   std::erase_if(differences_,
                 [this](const auto& each) { return core_.members().Find(each.first) == nullptr; });
-  const bool is_alone = core_.members().all.size() == 1;
+  const bool is_alone = core_.members().entries.size() == 1;
   if (is_alone) {
     confirmed_request_ = requested_;
     confirmed_at_ = core_.now;
-  } else if (hashed_.state.slot != 0 && Compare(Subject::kState, hashed_.state)) {
+  } else if (last_hashing_.state.slot != 0 && Compare(Subject::kState, last_hashing_.state)) {
     OnStateConfirmed();
   }
-  for (const Member& member : core_.members().all) {
+  for (const Member& member : core_.members().entries) {
     if (const paxos::StateDigests* const digests = DigestsOf(member.id)) {
       CompareOutcomes(digests->previous_outcomes);
       CompareOutcomes(digests->outcomes);
@@ -134,16 +134,16 @@ paxos::StateDigests StateComparison::Beat() {
   const Slot tip = core_.log().tip();
   const Slot growth = tip - std::min(tip, std::exchange(beat_tip_, tip));
   const bool is_hashing = hashing_ || AnyPeerHas(&paxos::StateDigests::is_hashing);
-  if (core_.leader && core_.Formed() && !is_alone && !is_hashing &&
+  if (core_.leader && core_.IsFormed() && !is_alone && !is_hashing &&
       (round_ballot_ != core_.leader->ballot() ||
-       core_.now >= round_ + core_.AtLeast(kMinRoundInterval)) &&
+       core_.now >= round_ + core_.QuorumRttAtLeast(kMinRoundInterval)) &&
       (WantsRound() || AnyPeerHas(&paxos::StateDigests::wants_round))) {
-    Join(core_.leader->ballot(), core_.now, tip + (growth > 1 ? 2 * growth : 0));
+    JoinRound(core_.leader->ballot(), core_.now, tip + (growth > 1 ? 2 * growth : 0));
   }
   const bool has_round = core_.leader && round_ballot_ == core_.leader->ballot();
   return {.outcomes = outcomes_.empty() ? paxos::BlockDigest{} : outcomes_[0].digest,
           .previous_outcomes = outcomes_.size() < 2 ? paxos::BlockDigest{} : outcomes_[1].digest,
-          .state = hashed_.state.digest,
+          .state = last_hashing_.state.digest,
           .is_hashing = hashing_.has_value(),
           .wants_round = !is_hashing && WantsRound(),
           .round = has_round ? round_ : 0,
@@ -155,26 +155,26 @@ bool StateComparison::WantsRound() const {
   const bool hears_differing_peer = std::ranges::any_of(
       differences_, [this](const auto& each) { return DigestsOf(each.first) != nullptr; });
   // A node that is catching up will still reach the slot of the current round.
-  const bool is_catching_up = awaits_slot_ && round_slot_ <= core_.GoalSlot();
+  const bool is_catching_up = awaits_slot_ && round_slot_ <= core_.MaxPeerDecided();
   return core_.now >= retry_at_ && !is_catching_up &&
          (confirmed_request_ < requested_ || core_.now >= confirmed_at_ + rest ||
           hears_differing_peer);
 }
 
-void StateComparison::CompareOutcomes(const paxos::BlockDigest& of_peer) {
-  const auto own = std::ranges::find(outcomes_, of_peer.block,
+void StateComparison::CompareOutcomes(const paxos::BlockDigest& peer_digest) {
+  const auto own = std::ranges::find(outcomes_, peer_digest.block,
                                      [](const OwnDigest& each) { return each.digest.block; });
-  if (own != outcomes_.end() && own->digest != of_peer) {
+  if (own != outcomes_.end() && own->digest != peer_digest) {
     Compare(Subject::kOutcomes, *own);
   }
 }
 
 bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
-  const bool of_state = subject == Subject::kState;
+  const bool is_state = subject == Subject::kState;
   std::map<NodeId, std::uint64_t> values = {{core_.options.self, own.digest.value}};
-  for (const Member& member : core_.members().all) {
+  for (const Member& member : core_.members().entries) {
     if (const paxos::StateDigests* const all = DigestsOf(member.id)) {
-      const paxos::BlockDigest& digest = of_state ? all->state
+      const paxos::BlockDigest& digest = is_state ? all->state
                                          : all->outcomes.block == own.digest.block
                                              ? all->outcomes
                                              : all->previous_outcomes;
@@ -191,16 +191,16 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
   const bool is_confirmed = has_majority(own.digest.value);
   const bool can_outvote = core_.members().CountVoters() > 1;
   const bool awaits_votes =
-      of_state && !is_confirmed && AnyPeerHas(&paxos::StateDigests::is_hashing);
+      is_state && !is_confirmed && AnyPeerHas(&paxos::StateDigests::is_hashing);
   for (const auto& [node, value] : values) {
     if (value == own.digest.value) {
-      if (of_state && (!differences_.contains(node) || differences_.at(node).slot <= own.slot)) {
-        equal_[node] = hashed_;
+      if (is_state && (!differences_.contains(node) || differences_.at(node).slot <= own.slot)) {
+        last_equal_[node] = last_hashing_;
         differences_.erase(node);
       }
     } else if (has_majority(value) && can_outvote) {
       is_outvoted_ = true;
-    } else if (!awaits_votes && (of_state || own.slot > equal_[node].state.slot)) {
+    } else if (!awaits_votes && (is_state || own.slot > last_equal_[node].state.slot)) {
       const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
       entry->second.slot = std::max(entry->second.slot, own.slot);
       entry->second.is_outvoted |= is_confirmed && can_outvote;
@@ -214,11 +214,11 @@ void StateComparison::OnStateConfirmed() {
   if (std::exchange(is_confirmed_, true)) {
     return;
   }
-  confirmed_request_ = hashed_.request;
+  confirmed_request_ = last_hashing_.request;
   confirmed_at_ = core_.now;
   for (auto& [node, difference] : differences_) {
     difference.is_outvoted |=
-        difference.slot <= hashed_.state.slot && core_.members().CountVoters() > 1;
+        difference.slot <= last_hashing_.state.slot && core_.members().CountVoters() > 1;
   }
   if (differences_.empty()) {
     attempts_ = 0;

@@ -36,7 +36,7 @@ class StateComparison {
   explicit StateComparison(Core& core);
 
   /// Asks for a comparison of a state that is captured after this call.
-  void Request();
+  void RequestRound();
   void OnApplied(const Block& block, std::span<const kv::Outcome> outcomes);
   void OnHeartbeat(const paxos::Heartbeat& heartbeat);
 
@@ -48,7 +48,7 @@ class StateComparison {
   void OnHashed(std::optional<std::uint64_t> digest);
 
   /// Compares digests, starts a round if needed, and returns the digests for the next heartbeats.
-  [[nodiscard]] paxos::StateDigests Beat();
+  [[nodiscard]] paxos::StateDigests PrepareHeartbeat();
 
   /// Whether this node must rebuild its state.
   [[nodiscard]] bool is_outvoted() const { return is_outvoted_; }
@@ -56,7 +56,8 @@ class StateComparison {
   [[nodiscard]] bool IsDisputed() const;
   /// Whether a comparison that began after `time` found the peer's whole state equal to this one.
   [[nodiscard]] bool IsEqualSince(NodeId node, Micros time) const {
-    return node != core_.options.self && equal_.contains(node) && equal_.at(node).began > time;
+    return node != core_.options.self && last_equal_.contains(node) &&
+           last_equal_.at(node).started_at > time;
   }
   /// Returns the differences to report. A new one is withheld briefly unless a majority decides it.
   [[nodiscard]] std::map<NodeId, Difference> Differences() const;
@@ -72,18 +73,18 @@ class StateComparison {
   struct Hashing {
     OwnDigest state = {};
     std::uint64_t request = 0;  // The last request that preceded the capture.
-    Micros began = 0;
+    Micros started_at = 0;
   };
 
   /// Returns null unless the node is a peer that was heard recently.
   [[nodiscard]] const paxos::StateDigests* DigestsOf(NodeId node) const;
   [[nodiscard]] bool AnyPeerHas(bool paxos::StateDigests::* flag) const;
-  void CompareOutcomes(const paxos::BlockDigest& of_peer);
+  void CompareOutcomes(const paxos::BlockDigest& peer_digest);
   /// Compares `own` with the peers' digests of the same block. Returns whether a majority agrees.
   bool Compare(Subject subject, const OwnDigest& own);
   void OnStateConfirmed();
   [[nodiscard]] bool WantsRound() const;
-  void Join(const Ballot& ballot, Micros round, Slot slot);
+  void JoinRound(const Ballot& ballot, Micros round, Slot slot);
   void BackOff();
 
   Core& core_;
@@ -98,7 +99,7 @@ class StateComparison {
   bool awaits_slot_ = false;
   Slot beat_tip_ = 0;  // The tip at the last heartbeat.
   std::optional<Hashing> hashing_;
-  Hashing hashed_;  // The last successful hashing.
+  Hashing last_hashing_;  // The last successful hashing.
   Micros hash_time_ = 0;
   bool is_confirmed_ = false;  // Whether a majority agrees with last_hashing_.
 
@@ -108,7 +109,7 @@ class StateComparison {
   unsigned attempts_ = 0;
   Micros retry_at_ = 0;
 
-  std::map<NodeId, Hashing> equal_;  // Each peer's last matching whole state.
+  std::map<NodeId, Hashing> last_equal_;  // Each peer's last matching whole state.
   std::map<NodeId, Difference> differences_;
   std::uint64_t difference_count_ = 0;
   bool is_outvoted_ = false;

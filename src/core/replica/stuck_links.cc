@@ -17,7 +17,7 @@ bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0;
 
 void StuckLinks::OnMessage(const Inbound& inbound) {
   Incoming& in = incoming_.at(inbound.from);
-  if (in.is_stuck == in.is_told && SizeOf(inbound.message) > kLargeMessageBytes) {
+  if (in.is_stuck == in.is_reported && ApproximateSize(inbound.message) > kLargeMessageBytes) {
     in = {};  // Only once the state was reported: until then the peer keeps sending reminders.
   }
   const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
@@ -29,8 +29,8 @@ void StuckLinks::OnMessage(const Inbound& inbound) {
     in = {};
     out = {};
   } else if (HasNode(beat->stuck, core_.options.self)) {
-    out.reported_by = inbound.stamp.life;
-  } else if (out.reported_by == inbound.stamp.life) {
+    out.reported_by = inbound.stamp.run_id;
+  } else if (out.reported_by == inbound.stamp.run_id) {
     out.reported_by.reset();
   }
   if (beat->was_stuck && !in.is_stuck) {
@@ -44,7 +44,7 @@ bool StuckLinks::IsAhead(const paxos::Heartbeat& beat) const {
           (beat.promised != core_.acceptor.accepted() || beat.tip > core_.acceptor.matched()));
 }
 
-void StuckLinks::Tick(const Arrivals& arrivals) {
+void StuckLinks::Tick(const ArrivalTracker& arrivals) {
   const paxos::Timing& timing = core_.options.timing;
   const Micros now = core_.now;
   const Micros before = std::exchange(ticked_at_, now);
@@ -53,7 +53,9 @@ void StuckLinks::Tick(const Arrivals& arrivals) {
   const std::tuple position(core_.acceptor.accepted(), core_.acceptor.matched(),
                             core_.log().decided());
   const bool has_advanced = std::exchange(position_, position) != position;
-  const auto is_arriving = [&](NodeId peer) { return arrivals.Since(peer, before) > before; };
+  const auto is_arriving = [&](NodeId peer) {
+    return arrivals.TimeoutStart(peer, before) > before;
+  };
   for (const NodeId peer : core_.election.peers()) {
     const paxos::Heartbeat* const last = core_.election.Last(peer);
     if (last == nullptr || !last->tests_links) {
@@ -62,7 +64,7 @@ void StuckLinks::Tick(const Arrivals& arrivals) {
     Incoming& in = incoming_.at(peer);
     if (!in.is_stuck && !in.is_suspected && (has_advanced || !IsAhead(*last))) {
       in = {};
-    } else if (is_arriving(in.is_stuck ? peer : Arrivals::kAnyPeer)) {
+    } else if (is_arriving(in.is_stuck ? peer : ArrivalTracker::kAnyPeer)) {
       in.waited = 0;  // The last test may be that slow message, or wait behind it.
     } else if (core_.election.Linked(peer, now) &&
                core_.election.AgeOfLast(peer, now) < timing.stall) {
@@ -74,14 +76,14 @@ void StuckLinks::Tick(const Arrivals& arrivals) {
   }
 }
 
-void StuckLinks::Tell(NodeId peer, paxos::Heartbeat* beat) {
+void StuckLinks::FillHeartbeat(NodeId peer, paxos::Heartbeat* beat) {
   beat->tests_links = true;
   beat->stuck = 0;
   for (const NodeId node : core_.election.peers()) {
     beat->stuck |= incoming_.at(node).is_stuck ? 1U << node : 0U;
   }
   Incoming& in = incoming_.at(peer);
-  in.is_told = in.is_stuck;
+  in.is_reported = in.is_stuck;
   beat->wanted_test = in.wanted_test;
   const paxos::Heartbeat* const last = core_.election.Last(peer);
   beat->was_stuck = IsStuck(core_.options.self, peer) && last != nullptr &&
@@ -115,14 +117,14 @@ bool StuckLinks::IsCutOff() const {
          IsStuck(core_.LeaderHint(), core_.options.self);
 }
 
-bool StuckLinks::MustGiveWay() const {
+bool StuckLinks::MustStepDown() const {
   const auto could_lead = [this](NodeId node) {
     const auto would_follow = [&](const Member& voter) {
       return voter.id == node || (voter.id != core_.options.self &&
                                   HasNode(core_.election.Last(node)->heard, voter.id) &&
                                   !IsStuck(node, voter.id) && !IsStuck(voter.id, node));
     };
-    return core_.IsThere(node) && core_.Votes(node) &&
+    return core_.IsConnected(node) && core_.Votes(node) &&
            paxos::HasQuorum(core_.members(), would_follow);
   };
   return !ReachesQuorum() && std::ranges::any_of(core_.election.peers(), could_lead);

@@ -15,9 +15,9 @@
 #include <optional>
 #include <tuple>
 
-#include "api/situation.h"
+#include "api/node_condition.h"
 #include "core/replica/core.h"
-#include "core/replica/transfer/arrivals.h"
+#include "core/replica/transfer/arrival_tracker.h"
 
 namespace cairn::replica {
 
@@ -29,9 +29,9 @@ class StuckLinks {
   void OnMessage(const Inbound& inbound);
   /// Tests the link from the peer, even if the peer has no block that this node lacks.
   void Suspect(NodeId peer) { incoming_.at(peer).is_suspected = true; }
-  void Tick(const Arrivals& arrivals);
+  void Tick(const ArrivalTracker& arrivals);
   /// Fills in the fields of a heartbeat that is about to be sent to the peer.
-  void Tell(NodeId peer, paxos::Heartbeat* beat);
+  void FillHeartbeat(NodeId peer, paxos::Heartbeat* beat);
   /// Returns true once for each test that the peer has asked for.
   [[nodiscard]] bool TakeTestRequest(NodeId peer);
 
@@ -42,7 +42,7 @@ class StuckLinks {
   /// Whether stuck links keep this node's blocks from a quorum, or the leader's from this node.
   [[nodiscard]] bool IsCutOff() const;
   /// Whether this leader's blocks reach no quorum, while the other voters could do without it.
-  [[nodiscard]] bool MustGiveWay() const;
+  [[nodiscard]] bool MustStepDown() const;
   /// Returns this node's stuck links, except those to peers that have been down for a while.
   [[nodiscard]] api::StuckLinks Report() const;
 
@@ -53,7 +53,7 @@ class StuckLinks {
     std::uint64_t wanted_test = 0;
     bool is_suspected = false;
     bool is_stuck = false;
-    bool is_told = false;  // A heartbeat to the peer has reported `is_stuck`.
+    bool is_reported = false;  // A heartbeat to the peer has reported `is_stuck`.
   };
   /// The direction from this node to a peer.
   struct Outgoing {

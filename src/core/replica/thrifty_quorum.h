@@ -17,25 +17,27 @@ namespace cairn::replica {
 class ThriftyQuorum {
  public:
   /// Starts over: all nodes are asked until `needed` of them have answered.
-  void Begin(std::size_t enough) {
-    enough_ = enough;
-    first_.clear();
+  void Reset(std::size_t needed) {
+    needed_ = needed;
+    fastest_.clear();
   }
   /// Records that the node has answered a request that is still open.
-  void Answered(NodeId node) {
-    if (first_.size() < enough_ && !AmongFirst(node)) {
-      first_.push_back(node);
+  void OnAnswer(NodeId node) {
+    if (fastest_.size() < needed_ && !IsAmongFastest(node)) {
+      fastest_.push_back(node);
     }
   }
-  [[nodiscard]] bool Asks(NodeId node) const { return first_.size() < enough_ || AmongFirst(node); }
-
- private:
-  [[nodiscard]] bool AmongFirst(NodeId node) const {
-    return std::ranges::find(first_, node) != first_.end();
+  [[nodiscard]] bool ShouldAsk(NodeId node) const {
+    return fastest_.size() < needed_ || IsAmongFastest(node);
   }
 
-  std::size_t enough_ = 0;
-  std::vector<NodeId> first_;
+ private:
+  [[nodiscard]] bool IsAmongFastest(NodeId node) const {
+    return std::ranges::find(fastest_, node) != fastest_.end();
+  }
+
+  std::size_t needed_ = 0;
+  std::vector<NodeId> fastest_;
 };
 
 }  // namespace cairn::replica

@@ -12,24 +12,24 @@ namespace cairn::replica {
 namespace {
 
 /// Returns the version to which the block raises the cluster, or 0 if it has no kVersion.
-ClusterVersion RaisedBy(const Block& block) {
+ClusterVersion VersionRaisedBy(const Block& block) {
   ClusterVersion version = 0;
   for (const Request& request : block.requests) {
-    version = std::max(version, VersionOf(request).value_or(0));
+    version = std::max(version, ParseVersionRequest(request).value_or(0));
   }
   return version;
 }
 
 /// Returns 0 if the node is not connected.
-ClusterVersion SpokenBy(const Core& core, NodeId node) {
+ClusterVersion SupportedVersionOf(const Core& core, NodeId node) {
   if (node == core.options.self) {
-    return core.options.speaks;
+    return core.options.supported_version;
   }
   return core.election.Linked(node, core.now) ? core.election.Last(node)->speaks : 0;
 }
 
-Request FirstTable(const Core& core, Members voters, const Author& author) {
-  for (Member& voter : voters.all) {
+Request FirstTableRequest(const Core& core, Members voters, const Author& author) {
+  for (Member& voter : voters.entries) {
     const auto listed = std::ranges::find(core.listed(), voter.id, &Member::id);
     // An entry may stay without an address, and nodes then use their own cluster files. No real
     // host name exceeds the limit, and acceptors would refuse a table with a longer one.
@@ -37,7 +37,7 @@ Request FirstTable(const Core& core, Members voters, const Author& author) {
       voter.address = listed->address;
     }
   }
-  return MembersRequest({.all = std::move(voters.all)}, author);
+  return MakeMembersRequest({.entries = std::move(voters.entries)}, author);
 }
 
 }  // namespace
@@ -46,37 +46,37 @@ std::vector<Request> FormingRequests(const Core& core, const Incarnations& all) 
   const ClusterVersion version = core.options.floor;
   std::vector<Request> requests = {MakeFormRequest(all)};
   if (version > kFirstVersion) {
-    requests.push_back(VersionRequest(version));
+    requests.push_back(MakeVersionRequest(version));
   }
   if (version >= kFourthVersion) {
-    requests.push_back(FirstTable(core, VotersOf(all), {}));
+    requests.push_back(FirstTableRequest(core, MembersFromIncarnations(all), {}));
   }
   return requests;
 }
 
 std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
                                        const Author& author) {
-  std::vector<Request> requests = {VersionRequest(version, author)};
-  if (LacksTable(core, version)) {
-    requests.push_back(FirstTable(core, core.members(), author));
+  std::vector<Request> requests = {MakeVersionRequest(version, author)};
+  if (LacksMemberTable(core, version)) {
+    requests.push_back(FirstTableRequest(core, core.members(), author));
   }
   return requests;
 }
 
-bool LacksTable(const Core& core, ClusterVersion version) {
-  return version >= kFourthVersion && core.machine->members().changed == 0;
+bool LacksMemberTable(const Core& core, ClusterVersion version) {
+  return version >= kFourthVersion && core.machine->members().changed_slot == 0;
 }
 
-ClusterVersion VersionToTell(const Core& core) {
-  return core.Formed() ? core.machine->version() : core.options.floor;
+ClusterVersion AdvertisedVersion(const Core& core) {
+  return core.IsFormed() ? core.machine->version() : core.options.floor;
 }
 
-bool NextBlockHas(const Core& core, ClusterVersion version) {
+bool NextBlockHasVersion(const Core& core, ClusterVersion version) {
   if (core.machine->version() >= version) {
     return true;
   }
   for (Slot slot = core.machine->applied() + 1; slot <= core.log().tip(); ++slot) {
-    if (RaisedBy(*core.log().At(slot)) >= version) {
+    if (VersionRaisedBy(*core.log().At(slot)) >= version) {
       return true;
     }
   }
@@ -84,39 +84,39 @@ bool NextBlockHas(const Core& core, ClusterVersion version) {
 }
 
 Status CheckVersion(const Request& request, ClusterVersion version) {
-  const ClusterVersion needed = VersionNeeded(request);
+  const ClusterVersion needed = RequiredVersion(request);
   return needed <= version
              ? Status::Ok()
-             : NeedsVersion(api::IsTransaction(request.op) ? "a request of more than 1 MiB"
-                                                           : "a value of more than 1 MiB",
-                            needed);
+             : NeedsVersionError(api::IsTransaction(request.op) ? "a request of more than 1 MiB"
+                                                                : "a value of more than 1 MiB",
+                                 needed);
 }
 
-ClusterVersion SpokenByAll(const Core& core) {
-  ClusterVersion version = core.options.speaks;
-  for (const Member& member : core.members().all) {
-    version = std::min(version, SpokenBy(core, member.id));
+ClusterVersion VersionSupportedByAll(const Core& core) {
+  ClusterVersion version = core.options.supported_version;
+  for (const Member& member : core.members().entries) {
+    version = std::min(version, SupportedVersionOf(core, member.id));
   }
   return version;
 }
 
-bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version, Micros since) {
+bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version, Micros arrived_at) {
   const paxos::Heartbeat* const last = core.election.Last(node);
-  return last != nullptr && last->speaks < version && !core.election.BeatsAfter(node, since);
+  return last != nullptr && last->speaks < version && !core.election.BeatsAfter(node, arrived_at);
 }
 
 Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
   Status absent;
-  for (const Member& member : core.members().all) {
+  for (const Member& member : core.members().entries) {
     const NodeId node = member.id;
-    const ClusterVersion speaks = SpokenBy(core, node);
+    const ClusterVersion supported = SupportedVersionOf(core, node);
     const std::string id = std::to_string(node);
-    if (speaks != 0 && speaks < call.version) {
+    if (supported != 0 && supported < call.version) {
       return Status::Usage("node " + id + " runs a release that is too old for cluster version " +
                            std::to_string(call.version) +
                            ": restart it with the new release first; nothing was changed");
     }
-    if (speaks == 0 && (call.without >> node & 1U) == 0) {
+    if (supported == 0 && (call.skipped_nodes >> node & 1U) == 0) {
       absent =
           Status(Code::kUnavailable,
                  "node " + id + " is not connected to the leader, so its release is unknown: " +
@@ -130,7 +130,7 @@ Status CheckUpgrade(const Core& core, const api::ManageCall& call) {
 api::Answer UpgradedAnswer(const Core& core) {
   const ClusterVersion version = core.machine->version();
   Slot slot = core.log().first();
-  while (slot <= core.machine->applied() && RaisedBy(*core.log().At(slot)) != version) {
+  while (slot <= core.machine->applied() && VersionRaisedBy(*core.log().At(slot)) != version) {
     ++slot;
   }
   return {Code::kOk,
@@ -146,12 +146,12 @@ ClusterVersion VersionToRead(const Message& message) {
         ClusterVersion needed = kFirstVersion;
         if constexpr (requires { each.blocks; }) {
           for (const BlockPtr& block : each.blocks) {
-            needed = std::max(needed, VersionNeeded(*block));
+            needed = std::max(needed, RequiredVersion(*block));
           }
         } else if constexpr (requires { each.block; }) {
-          needed = VersionNeeded(*each.block);
+          needed = RequiredVersion(*each.block);
         } else if constexpr (requires { each.request; }) {
-          needed = VersionNeeded(each.request);
+          needed = RequiredVersion(each.request);
         } else if constexpr (std::is_same_v<std::decay_t<decltype(each)>, Base>) {
           needed = each.version;
         }
@@ -160,15 +160,15 @@ ClusterVersion VersionToRead(const Message& message) {
       message);
 }
 
-std::optional<ClusterVersion> UnspokenVersion(const Core& core) {
-  ClusterVersion met = 0;
+std::optional<ClusterVersion> FindUnsupportedVersion(const Core& core) {
+  ClusterVersion max_seen = 0;
   for (const NodeId node : core.election.peers()) {
     const paxos::Heartbeat* const last = core.election.Last(node);
     if (last != nullptr && last->decided > 0 && core.election.Heard(node, core.now)) {
-      met = std::max(met, last->version);
+      max_seen = std::max(max_seen, last->version);
     }
   }
-  return met > core.options.speaks ? std::optional(met) : std::nullopt;
+  return max_seen > core.options.supported_version ? std::optional(max_seen) : std::nullopt;
 }
 
 }  // namespace cairn::replica

@@ -21,21 +21,21 @@ namespace cairn::replica {
 [[nodiscard]] std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
                                                      const Author& author);
 /// Whether `version` needs a member table and the applied chain has none.
-[[nodiscard]] bool LacksTable(const Core& core, ClusterVersion version);
+[[nodiscard]] bool LacksMemberTable(const Core& core, ClusterVersion version);
 /// Returns the cluster version that this node's heartbeats report.
-[[nodiscard]] ClusterVersion VersionToTell(const Core& core);
+[[nodiscard]] ClusterVersion AdvertisedVersion(const Core& core);
 
 /// Whether the next block of this node's log will have at least `version`.
-[[nodiscard]] bool NextBlockHas(const Core& core, ClusterVersion version);
+[[nodiscard]] bool NextBlockHasVersion(const Core& core, ClusterVersion version);
 /// Returns kUsage if the request needs a newer cluster version than `version`.
 [[nodiscard]] Status CheckVersion(const Request& request, ClusterVersion version);
 
 /// Returns the greatest version that all members support, or 0 unless all are connected.
-[[nodiscard]] ClusterVersion SpokenByAll(const Core& core);
+[[nodiscard]] ClusterVersion VersionSupportedByAll(const Core& core);
 /// Whether the peer's last heartbeat lacks support for `version` but predates `arrived_at`. The
 /// peer may have restarted with a newer binary, so the call must wait for its next heartbeat.
 [[nodiscard]] bool MayHaveNewBinary(const Core& core, NodeId node, ClusterVersion version,
-                                    Micros since);
+                                    Micros arrived_at);
 /// Returns kUsage if a member's release is too old for the call's version, or kUnavailable if a
 /// member is not connected and the call does not exclude it.
 [[nodiscard]] Status CheckUpgrade(const Core& core, const api::ManageCall& call);
@@ -46,6 +46,6 @@ namespace cairn::replica {
 /// Returns the lowest cluster version that a node must support to read the message.
 [[nodiscard]] ClusterVersion VersionToRead(const Message& message);
 /// Returns the cluster version that peers report, if this node does not support it.
-[[nodiscard]] std::optional<ClusterVersion> UnspokenVersion(const Core& core);
+[[nodiscard]] std::optional<ClusterVersion> FindUnsupportedVersion(const Core& core);
 
 }  // namespace cairn::replica

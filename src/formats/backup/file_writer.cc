@@ -11,7 +11,8 @@ constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
 
 }  // namespace
 
-FileWriter::FileWriter(Sink sink, const Start& start) : sink_(std::move(sink)), buffer_(kMagic) {
+FileWriter::FileWriter(Sink sink, const StartFrame& start)
+    : sink_(std::move(sink)), buffer_(kMagic) {
   buffer_.push_back(static_cast<char>(kFileVersion));
   Append(start.is_archive ? FrameKind::kArchive : FrameKind::kStart, EncodeStart(start));
 }
@@ -37,8 +38,8 @@ Status FileWriter::AddIndex(const checkpoint::Index& index) {
   const std::string_view bytes = index.bytes();
   Status status = Add(FrameKind::kBase,
                       Writer().U64(index.slot()).Digest(index.digest()).U64(bytes.size()).bytes());
-  for (std::size_t at = 0; status.ok() && at < bytes.size(); at += kIndexPieceBytes) {
-    status = Add(FrameKind::kBase, bytes.substr(at, kIndexPieceBytes));
+  for (std::size_t at = 0; status.ok() && at < bytes.size(); at += kIndexChunkBytes) {
+    status = Add(FrameKind::kBase, bytes.substr(at, kIndexChunkBytes));
   }
   return status;
 }

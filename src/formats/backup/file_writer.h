@@ -14,7 +14,7 @@ namespace cairn::backup {
 /// Methods return the sink's errors. After an error, the file must be discarded.
 class FileWriter {
  public:
-  FileWriter(Sink sink, const Start& start);
+  FileWriter(Sink sink, const StartFrame& start);
 
   /// Begins the base. The caller must then add all its parts.
   Status AddIndex(const checkpoint::Index& index);

@@ -46,29 +46,29 @@ enum class FrameKind : std::uint8_t {
   kEnd = 6,
   kArchive = 7,
 };
-inline constexpr std::size_t kFrameFrontBytes = 5;
-inline constexpr std::size_t kFrameBackBytes = 8;
+inline constexpr std::size_t kFrameHeaderBytes = 5;
+inline constexpr std::size_t kFrameTrailerBytes = 8;
 
 /// A base's index is split into chunks of this size in calls and frames. The last may be shorter.
-inline constexpr std::size_t kIndexPieceBytes = std::size_t{256} << 10;
-[[nodiscard]] constexpr std::uint64_t PiecesOfIndex(std::uint64_t bytes) {
-  return (bytes + kIndexPieceBytes - 1) / kIndexPieceBytes;
+inline constexpr std::size_t kIndexChunkBytes = std::size_t{256} << 10;
+[[nodiscard]] constexpr std::uint64_t IndexChunkCount(std::uint64_t bytes) {
+  return (bytes + kIndexChunkBytes - 1) / kIndexChunkBytes;
 }
 
 /// The content of a file's first frame.
-struct Start {
-  std::string name = {};  ///< The cluster's name.
-  Hash formed = {};       ///< Hash of block 1.
+struct StartFrame {
+  std::string name = {};      ///< The cluster's name.
+  Hash form_block_hash = {};  ///< Hash of block 1.
   Slot first = 0;
   Hash parent = {};  ///< Hash of the block before `first`; zero in a full backup.
   Slot last = 0;     ///< `first` - 1 if an incremental backup found no new block.
   bool is_archive = false;
 
-  friend bool operator==(const Start&, const Start&) = default;
+  friend bool operator==(const StartFrame&, const StartFrame&) = default;
 };
 
 /// Identifies a base: the checkpoint that replaces the blocks up to its slot.
-struct BaseName {
+struct BaseDescriptor {
   Slot slot = 0;  ///< 0 if there is no base.
   Hash digest = {};
   std::uint64_t index_bytes = 0;
@@ -91,17 +91,18 @@ struct Source {
   /// Reads into the buffer and returns the number of bytes read, or 0 at the end.
   std::function<Result<std::size_t>(std::span<char> buffer)> read = {};
 };
-[[nodiscard]] Source SourceOf(std::string name, std::string bytes);
+[[nodiscard]] Source MemorySource(std::string name, std::string bytes);
 
-[[nodiscard]] std::string EncodeStart(const Start& start);
+[[nodiscard]] std::string EncodeStart(const StartFrame& start);
 /// Reverses EncodeStart. Returns kIntegrity if the bytes are malformed or the slots are impossible.
-[[nodiscard]] Result<Start> DecodeStart(std::string_view bytes, FrameKind kind = FrameKind::kStart);
+[[nodiscard]] Result<StartFrame> DecodeStart(std::string_view bytes,
+                                             FrameKind kind = FrameKind::kStart);
 /// Returns a name such as "17-4096.cairn".
 [[nodiscard]] std::string ArchiveName(Slot first, Slot last);
 /// Reverses ArchiveName. Returns nullopt for any other name.
-[[nodiscard]] std::optional<std::pair<Slot, Slot>> SlotsOfArchive(std::string_view name);
+[[nodiscard]] std::optional<std::pair<Slot, Slot>> ParseArchiveName(std::string_view name);
 /// Returns kUsage for an intact file that this release can't read. `reason` starts the message.
-[[nodiscard]] Status NeedsNewerProgram(const std::string& sign);
+[[nodiscard]] Status NeedsNewerRelease(const std::string& reason);
 /// `frame` holds the kind, the length and the content.
 [[nodiscard]] std::uint64_t FrameChecksum(std::string_view frame, std::uint8_t version);
 

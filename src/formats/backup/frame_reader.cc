@@ -11,23 +11,23 @@
 #include "core/chain/proof.h"
 #include "core/chain/sha256.h"
 #include "core/checkpoint/part.h"
-#include "formats/backup/contents.h"
+#include "formats/backup/frame_contents.h"
 
 namespace cairn::backup {
 namespace {
 
-constexpr std::size_t kMostFrameBytes =
+constexpr std::size_t kMaxFrameBytes =
     std::max({chain::kMaxProofBytes, kMaxEncodedBlockBytes, checkpoint::kMaxPartBytes});
 /// The buffer grows to this size, or to that of the largest frame.
 constexpr std::size_t kSourceBufferBytes = std::size_t{256} << 10;
 /// How far to search for the magic string in a file that does not start with it.
-constexpr std::size_t kMostLeadingBytes = 4096;
+constexpr std::size_t kMagicSearchBytes = 4096;
 
 bool IsKnown(FrameKind kind) { return kind >= FrameKind::kStart && kind <= FrameKind::kArchive; }
 
 }  // namespace
 
-Status FrameReader::Located(const Status& status) const {
+Status FrameReader::WithLocation(const Status& status) const {
   return {status.code(), status.code() == Code::kIntegrity
                              ? name() + " is damaged in the frame at byte " +
                                    text::CountText(frame_offset_) + ": " + status.message() +
@@ -35,7 +35,7 @@ Status FrameReader::Located(const Status& status) const {
                              : name() + ": " + status.message()};
 }
 
-Status FrameReader::Cut(std::size_t rest) const {
+Status FrameReader::TruncatedError(std::size_t rest) const {
   return Status::Integrity(name() + " is cut: it ends after " + text::CountText(offset_ + rest) +
                            " bytes, before its last frame; use another copy, or an older backup");
 }
@@ -61,13 +61,13 @@ void FrameReader::Skip(std::size_t count) {
   offset_ += count;
 }
 
-Status FrameReader::ForeignBytes() {
+Status FrameReader::BadMagicError() {
   if (offset_ > 0) {
     return Status::Integrity(name() + " is changed: other bytes follow its end. If they are " +
                              "messages, as after `2>&1`, cut them off with `head -c " +
                              std::to_string(offset_) + "`; otherwise use another copy");
   }
-  const Result<std::string_view> front = Peek(kMostLeadingBytes);
+  const Result<std::string_view> front = Peek(kMagicSearchBytes);
   CAIRN_RETURN_IF_ERROR(front.status());
   const std::size_t magic = front->find(std::string(kMagic) + static_cast<char>(kFileVersion));
   return Status::Integrity(
@@ -87,10 +87,10 @@ Result<bool> FrameReader::BeginFile() {
                : Status::Integrity(name() + " is empty; use another copy, or an older backup");
   }
   if (!kMagic.starts_with(front->substr(0, kMagic.size()))) {
-    return ForeignBytes();
+    return BadMagicError();
   }
   if (front->size() <= kMagic.size()) {
-    return Cut(front->size());
+    return TruncatedError(front->size());
   }
   version_ = static_cast<std::uint8_t>(front->back());
   frames_ = 0;
@@ -100,49 +100,49 @@ Result<bool> FrameReader::BeginFile() {
 
 Result<Frame> FrameReader::ReadFrame() {
   frame_offset_ = offset_;
-  const Result<std::string_view> front = Peek(kFrameFrontBytes);
-  if (!front.ok() || front->size() < kFrameFrontBytes) {
-    return front.ok() ? Cut(front->size()) : front.status();
+  const Result<std::string_view> header = Peek(kFrameHeaderBytes);
+  if (!header.ok() || header->size() < kFrameHeaderBytes) {
+    return header.ok() ? TruncatedError(header->size()) : header.status();
   }
-  Reader fields(front.value());
+  Reader fields(header.value());
   const auto kind = static_cast<FrameKind>(fields.U8());
   const std::size_t length = fields.U32();
-  if (length > kMostFrameBytes) {
-    return Located(Status::Integrity("no frame has " + text::CountText(length) + " bytes"));
+  if (length > kMaxFrameBytes) {
+    return WithLocation(Status::Integrity("no frame has " + text::CountText(length) + " bytes"));
   }
-  const std::size_t summed = kFrameFrontBytes + length;
-  const Result<std::string_view> whole = Peek(summed + kFrameBackBytes);
-  if (!whole.ok() || whole->size() < summed + kFrameBackBytes) {
-    return whole.ok() ? Cut(whole->size()) : whole.status();
+  const std::size_t summed = kFrameHeaderBytes + length;
+  const Result<std::string_view> raw = Peek(summed + kFrameTrailerBytes);
+  if (!raw.ok() || raw->size() < summed + kFrameTrailerBytes) {
+    return raw.ok() ? TruncatedError(raw->size()) : raw.status();
   }
-  if (Reader(whole->substr(summed)).U64() != FrameChecksum(whole->substr(0, summed), version_)) {
-    return Located(Status::Integrity("its checksum is wrong"));
+  if (Reader(raw->substr(summed)).U64() != FrameChecksum(raw->substr(0, summed), version_)) {
+    return WithLocation(Status::Integrity("its checksum is wrong"));
   }
-  Skip(whole->size());
-  return Frame{kind, whole->substr(kFrameFrontBytes, length)};
+  Skip(raw->size());
+  return Frame{kind, raw->substr(kFrameHeaderBytes, length)};
 }
 
 bool FrameReader::MayFollow(const Frame& frame) const {
-  if (frame.IsStart() || last_ == FrameKind::kEnd) {
-    return frame.IsStart() && last_ == FrameKind::kEnd;
+  if (frame.IsStart() || last_kind_ == FrameKind::kEnd) {
+    return frame.IsStart() && last_kind_ == FrameKind::kEnd;
   }
   if (in_archive_) {
     return frame.kind == FrameKind::kBlock ||
-           (frame.kind == FrameKind::kEnd && last_ == FrameKind::kBlock);
+           (frame.kind == FrameKind::kEnd && last_kind_ == FrameKind::kBlock);
   }
   if (frame.kind == FrameKind::kBase) {
-    return last_ == FrameKind::kStart || last_ == FrameKind::kBase;
+    return last_kind_ == FrameKind::kStart || last_kind_ == FrameKind::kBase;
   }
-  return (frame.kind == FrameKind::kEnd) == (last_ == FrameKind::kProof);
+  return (frame.kind == FrameKind::kEnd) == (last_kind_ == FrameKind::kProof);
 }
 
-Status FrameReader::CheckPlace(const Frame& frame) const {
+Status FrameReader::ValidateFrame(const Frame& frame) const {
   if (version_ > kFileVersion) {
-    return NeedsNewerProgram("it has format version " + std::to_string(version_) +
+    return NeedsNewerRelease("it has format version " + std::to_string(version_) +
                              ", and this program reads version " + std::to_string(kFileVersion));
   }
   if (!IsKnown(frame.kind)) {
-    return NeedsNewerProgram("it has a frame of kind " +
+    return NeedsNewerRelease("it has a frame of kind " +
                              std::to_string(static_cast<int>(frame.kind)));
   }
   if (version_ == 0 || !MayFollow(frame)) {
@@ -155,7 +155,7 @@ Status FrameReader::CheckPlace(const Frame& frame) const {
 }
 
 Result<std::optional<Frame>> FrameReader::Next() {
-  if (last_ == FrameKind::kEnd) {
+  if (last_kind_ == FrameKind::kEnd) {
     const Result<bool> more = BeginFile();
     if (!more.ok() || !more.value()) {
       return more.ok() ? Result<std::optional<Frame>>(std::optional<Frame>()) : more.status();
@@ -163,21 +163,21 @@ Result<std::optional<Frame>> FrameReader::Next() {
   }
   const Result<Frame> frame = ReadFrame();
   CAIRN_RETURN_IF_ERROR(frame.status());
-  if (const Status placed = CheckPlace(frame.value()); !placed.ok()) {
-    return Located(placed);
+  if (const Status valid = ValidateFrame(frame.value()); !valid.ok()) {
+    return WithLocation(valid);
   }
   ++frames_;
-  last_ = frame->kind;
-  in_archive_ = frame->IsStart() ? last_ == FrameKind::kArchive : in_archive_;
+  last_kind_ = frame->kind;
+  in_archive_ = frame->IsStart() ? last_kind_ == FrameKind::kArchive : in_archive_;
   return std::optional(frame.value());
 }
 
-Result<Start> ReadFileStart(Source source) {
+Result<StartFrame> ReadFileStart(Source source) {
   FrameReader frames(std::move(source));
   const Result<std::optional<Frame>> first = frames.Next();
   CAIRN_RETURN_IF_ERROR(first.status());
-  const Result<Start> start = DecodeStart(first.value()->content, first.value()->kind);
-  return start.ok() ? start : frames.Located(start.status());
+  const Result<StartFrame> start = DecodeStart(first.value()->content, first.value()->kind);
+  return start.ok() ? start : frames.WithLocation(start.status());
 }
 
 Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_t)>& progress) {
@@ -190,9 +190,9 @@ Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_
     }
     const Frame& frame = *next.value();
     if (frame.IsStart()) {
-      const Result<Start> start = DecodeStart(frame.content, frame.kind);
+      const Result<StartFrame> start = DecodeStart(frame.content, frame.kind);
       if (!start.ok()) {
-        return frames.Located(start.status());
+        return frames.WithLocation(start.status());
       }
       end = {.start = start.value()};
     } else if (frame.kind == FrameKind::kBlock && end.start.is_archive) {
@@ -201,7 +201,7 @@ Result<FileEnd> ReadFileEnd(Source source, const std::function<void(std::uint64_
       const Result<chain::Proof> proof = chain::ParseProof(frame.content);
       const Result<chain::Head> head = proof.ok() ? ReadHead(proof->head) : proof.status();
       if (!head.ok() || head->size != end.start.last + 1) {
-        return frames.Located(Status::Integrity("the proof is not that of the last block"));
+        return frames.WithLocation(Status::Integrity("the proof is not that of the last block"));
       }
       end.head = head.value();
       end.hash = chain::Sha256(proof->header);

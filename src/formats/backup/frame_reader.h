@@ -30,7 +30,7 @@ class FrameReader {
   /// errors as SeriesReader::Next.
   [[nodiscard]] Result<std::optional<Frame>> Next();
   /// Prefixes the message with the source's name and, for kIntegrity, the last frame's offset.
-  [[nodiscard]] Status Located(const Status& status) const;
+  [[nodiscard]] Status WithLocation(const Status& status) const;
   [[nodiscard]] const std::string& name() const { return source_.name; }
   /// Returns the number of bytes consumed so far.
   [[nodiscard]] std::uint64_t bytes() const { return offset_; }
@@ -41,11 +41,11 @@ class FrameReader {
   void Skip(std::size_t count);
   /// Returns false at the end of the source.
   Result<bool> BeginFile();
-  Status ForeignBytes();
+  Status BadMagicError();
   Result<Frame> ReadFrame();
-  [[nodiscard]] Status CheckPlace(const Frame& frame) const;
+  [[nodiscard]] Status ValidateFrame(const Frame& frame) const;
   [[nodiscard]] bool MayFollow(const Frame& frame) const;
-  [[nodiscard]] Status Cut(std::size_t rest) const;
+  [[nodiscard]] Status TruncatedError(std::size_t rest) const;
 
   Source source_;
   std::string buffer_;
@@ -57,17 +57,17 @@ class FrameReader {
   std::uint8_t version_ = kFileVersion;
   std::uint64_t frames_ = 0;  // Frames read from the current file.
   bool in_archive_ = false;
-  FrameKind last_ = FrameKind::kEnd;
+  FrameKind last_kind_ = FrameKind::kEnd;
 };
 
 /// Where a file ends in the chain.
 struct FileEnd {
-  Start start = {};
+  StartFrame start = {};
   Hash hash = {};         ///< Hash of the block at start.last.
   chain::Head head = {};  ///< Empty for an archive file.
 };
 /// Reads only the first frame.
-[[nodiscard]] Result<Start> ReadFileStart(Source source);
+[[nodiscard]] Result<StartFrame> ReadFileStart(Source source);
 /// Reads all frames without decoding blocks or verifying signatures. Passes the number of bytes
 /// read so far to `progress`.
 [[nodiscard]] Result<FileEnd> ReadFileEnd(Source source,

@@ -39,13 +39,13 @@ struct Base {
 using Item = std::variant<BlockPtr, KeptHead, Base, End>;
 
 /// Returns a verified part of a base. Must be called once for each part, in order.
-using NextPart = std::function<Result<std::string>(std::size_t number)>;
+using PartReader = std::function<Result<std::string>(std::size_t number)>;
 /// Stores a checkpoint and returns a reader for it. Propagates the errors of `part`.
 using BaseStore = std::function<Result<checkpoint::FileReader>(const checkpoint::IndexPtr& index,
-                                                               const NextPart& part)>;
+                                                               const PartReader& part)>;
 /// A BaseStore that holds the whole checkpoint in memory.
 [[nodiscard]] Result<checkpoint::FileReader> StoreInMemory(const checkpoint::IndexPtr& index,
-                                                           const NextPart& part);
+                                                           const PartReader& part);
 
 struct SeriesOptions {
   BaseStore store = StoreInMemory;  ///< Stores the base of the first file.
@@ -54,8 +54,8 @@ struct SeriesOptions {
 
 /// What has been read so far.
 struct Summary {
-  std::string name = {};  ///< The cluster's name.
-  Hash formed = {};       ///< Hash of block 1.
+  std::string name = {};      ///< The cluster's name.
+  Hash form_block_hash = {};  ///< Hash of block 1.
   Slot base = 0;
   BlockPtr last = nullptr;
   Slot signed_blocks = 0;  ///< A signature covers the blocks below this slot.
@@ -63,14 +63,15 @@ struct Summary {
   std::uint64_t bytes = 0;
   /// The head of the last complete backup, and the trust settings that verified its proof.
   chain::SignedHead head = {};
-  chain::Trusted trusted = {};
+  chain::TrustAnchors trusted = {};
 };
 
 class SeriesReader {
  public:
   /// If `trusted` has no cluster key, each proof is verified with the key and the recoveries that
   /// it claims itself, which detects corruption but not forgery. Requires: at least one source.
-  SeriesReader(std::vector<Source> sources, chain::Trusted trusted, SeriesOptions options = {});
+  SeriesReader(std::vector<Source> sources, chain::TrustAnchors trusted,
+               SeriesOptions options = {});
   ~SeriesReader();
   SeriesReader(const SeriesReader&) = delete;
   SeriesReader& operator=(const SeriesReader&) = delete;

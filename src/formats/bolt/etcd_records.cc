@@ -10,11 +10,11 @@ namespace cairn::bolt {
 namespace {
 
 // Protobuf's wire types. etcd uses no others.
-constexpr std::uint64_t kNumberType = 0;
-constexpr std::uint64_t kBytesType = 2;
+constexpr std::uint64_t kVarintType = 0;
+constexpr std::uint64_t kLengthDelimitedType = 2;
 /// Known messages have at most six fields. Fields that a later etcd adds are skipped.
 constexpr std::size_t kKnownFields = 6;
-constexpr std::size_t kMostFields = 32;
+constexpr std::size_t kMaxFields = 32;
 
 /// Indexed by field number.
 struct MessageFields {
@@ -26,21 +26,21 @@ Result<MessageFields> ReadFields(FileReader* file, Extent message) {
   MessageFields fields;
   Extent rest = message;
   for (std::size_t count = 0; rest.bytes > 0; ++count) {
-    const Result<std::string_view> head =
+    const Result<std::string_view> header =
         file->View({rest.offset, std::min<std::uint64_t>(rest.bytes, 2 * kMaxVarintBytes)});
-    CAIRN_RETURN_IF_ERROR(head.status());
-    Reader r(head.value());
+    CAIRN_RETURN_IF_ERROR(header.status());
+    Reader r(header.value());
     const std::uint64_t tag = r.Varint();
     const std::uint64_t number = r.Varint();
     const std::uint64_t field = tag / 8;
-    const std::uint64_t used = head->size() - r.left();
-    const std::uint64_t length = tag % 8 == kBytesType ? number : 0;
-    if (!r.ok() || field == 0 || (tag % 8 != kNumberType && tag % 8 != kBytesType) ||
-        length > rest.bytes - used || count == kMostFields) {
-      return file->Damaged("the record at byte " + std::to_string(message.offset) +
-                           " can't be read");
+    const std::uint64_t used = header->size() - r.left();
+    const std::uint64_t length = tag % 8 == kLengthDelimitedType ? number : 0;
+    if (!r.ok() || field == 0 || (tag % 8 != kVarintType && tag % 8 != kLengthDelimitedType) ||
+        length > rest.bytes - used || count == kMaxFields) {
+      return file->DamagedError("the record at byte " + std::to_string(message.offset) +
+                                " can't be read");
     }
-    if (field <= kKnownFields && tag % 8 == kBytesType) {
+    if (field <= kKnownFields && tag % 8 == kLengthDelimitedType) {
       fields.bytes.at(field) = {rest.offset + used, length};
     } else if (field <= kKnownFields) {
       fields.numbers.at(field) = number;
@@ -50,20 +50,20 @@ Result<MessageFields> ReadFields(FileReader* file, Extent message) {
   return fields;
 }
 
-void AppendHead(std::uint64_t tag, std::uint64_t number, std::string* to) {
+void AppendTagAndVarint(std::uint64_t tag, std::uint64_t number, std::string* to) {
   std::array<char, 2 * kMaxVarintBytes> bytes{};
   to->append(bytes.data(), PutVarint(number, PutVarint(tag, bytes.data())));
 }
 
 void AppendNumber(std::uint64_t field, std::uint64_t number, std::string* to) {
   if (number != 0) {
-    AppendHead(field * 8 + kNumberType, number, to);
+    AppendTagAndVarint(field * 8 + kVarintType, number, to);
   }
 }
 
 void AppendBytes(std::uint64_t field, std::string_view bytes, std::string* to) {
   if (!bytes.empty()) {
-    AppendHead(field * 8 + kBytesType, bytes.size(), to);
+    AppendTagAndVarint(field * 8 + kLengthDelimitedType, bytes.size(), to);
     to->append(bytes);
   }
 }
@@ -71,12 +71,13 @@ void AppendBytes(std::uint64_t field, std::string_view bytes, std::string* to) {
 }  // namespace
 
 std::string EncodeRecordKey(const RecordKey& key) {
-  return OrderedU64(key.revision) + "_" + OrderedU64(key.place) + (key.is_deletion ? "t" : "");
+  return OrderedU64(key.revision) + "_" + OrderedU64(key.sub_revision) +
+         (key.is_deletion ? "t" : "");
 }
 
 std::optional<RecordKey> DecodeRecordKey(std::string_view bytes) {
-  const bool is_deletion = bytes.size() == kMostRecordKeyBytes && bytes.back() == 't';
-  if ((bytes.size() != kMostRecordKeyBytes - 1 && !is_deletion) || bytes[8] != '_') {
+  const bool is_deletion = bytes.size() == kMaxRecordKeyBytes && bytes.back() == 't';
+  if ((bytes.size() != kMaxRecordKeyBytes - 1 && !is_deletion) || bytes[8] != '_') {
     return std::nullopt;
   }
   return RecordKey{ParseOrderedU64(bytes.substr(0, 8)), ParseOrderedU64(bytes.substr(9, 8)),

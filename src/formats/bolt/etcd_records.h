@@ -32,10 +32,10 @@ inline constexpr std::string_view kScheduledCompaction = "scheduledCompactRev";
 
 struct RecordKey {
   Revision revision = 0;
-  std::uint64_t place = 0;
+  std::uint64_t sub_revision = 0;
   bool is_deletion = false;
 };
-inline constexpr std::size_t kMostRecordKeyBytes = 18;
+inline constexpr std::size_t kMaxRecordKeyBytes = 18;
 [[nodiscard]] std::string EncodeRecordKey(const RecordKey& key);
 [[nodiscard]] std::optional<RecordKey> DecodeRecordKey(std::string_view bytes);
 

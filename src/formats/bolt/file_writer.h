@@ -21,12 +21,12 @@ class FileWriter {
   /// Adds an element. Elements must come in key order, and buckets in name order.
   void Add(std::string_view key, std::string_view value);
   /// Like Add, but takes only the size of the value. Requires: is_measuring().
-  void AddBlank(std::string_view key, std::size_t value_bytes);
+  void AddSizeOnly(std::string_view key, std::size_t value_bytes);
   /// Makes a bucket of the elements that were added since the previous EndBucket.
   void EndBucket(std::string_view name);
   [[nodiscard]] Meta Finish();
 
-  [[nodiscard]] bool measures() const { return meta_.pages == 0; }
+  [[nodiscard]] bool is_measuring() const { return meta_.page_count == 0; }
   /// Returns the pending output. The caller may remove any number of bytes from its front.
   [[nodiscard]] std::string& output() { return output_; }
 
@@ -47,15 +47,15 @@ class FileWriter {
   Item WritePage(PageKind kind, const Items& items);
   /// Writes the rest of the tree, and returns its root.
   std::uint64_t EndTree();
-  static std::size_t BytesOf(const Items& items);
-  static void AppendNode(const std::string& head, PageKind kind, const Items& items,
+  static std::size_t NodeBytes(const Items& items);
+  static void AppendNode(const std::string& header, PageKind kind, const Items& items,
                          std::string* to);
-  void FillPage(std::size_t used);
+  void PadPage(std::size_t used);
 
   Meta meta_;
   std::uint64_t next_page_;
   Items leaf_;
-  std::size_t leaf_bytes_ = kPageHeadBytes;
+  std::size_t leaf_bytes_ = kPageHeaderBytes;
   std::vector<Items> branches_;  // One pending page per level, lowest first.
   Items buckets_;
   std::string output_;

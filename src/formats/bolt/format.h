@@ -18,16 +18,17 @@
 
 namespace cairn::bolt {
 
-inline constexpr std::size_t kPageHeadBytes = 16;
+inline constexpr std::size_t kPageHeaderBytes = 16;
 inline constexpr std::size_t kElementBytes = 16;
-inline constexpr std::size_t kBucketHeadBytes = 16;
+inline constexpr std::size_t kBucketHeaderBytes = 16;
 /// The used size of a meta page.
 inline constexpr std::size_t kMetaBytes = 80;
-inline constexpr std::size_t kMetaChecksumAt = 72;
-inline constexpr std::size_t kSignatureBytes = kPageHeadBytes + 4;  ///< Up to the end of the magic.
+inline constexpr std::size_t kMetaChecksumOffset = 72;
+inline constexpr std::size_t kSignatureBytes =
+    kPageHeaderBytes + 4;  ///< Up to the end of the magic.
 /// The page size is the memory page size of the machine that created the file.
-inline constexpr std::uint32_t kLeastPageBytes = 512;
-inline constexpr std::uint32_t kMostPageBytes = 64 * 1024;
+inline constexpr std::uint32_t kMinPageBytes = 512;
+inline constexpr std::uint32_t kMaxPageBytes = 64 * 1024;
 inline constexpr std::uint32_t kBucketFlag = 1;
 
 enum class PageKind : std::uint16_t { kBranch = 1, kLeaf = 2, kMeta = 4, kFreeList = 16 };
@@ -36,15 +37,15 @@ struct Meta {
   std::uint32_t page_bytes = 4096;
   std::uint64_t root = 0;
   std::uint64_t free_list = 0;
-  std::uint64_t pages = 0;
-  std::uint64_t transaction = 0;  ///< The meta page with the higher value is current.
+  std::uint64_t page_count = 0;
+  std::uint64_t txid = 0;  ///< The meta page with the higher value is current.
 
-  [[nodiscard]] std::uint64_t bytes() const { return pages * page_bytes; }
+  [[nodiscard]] std::uint64_t bytes() const { return page_count * page_bytes; }
   friend bool operator==(const Meta&, const Meta&) = default;
 };
 
-[[nodiscard]] std::string PageHead(std::uint64_t id, PageKind kind, std::size_t elements,
-                                   std::uint64_t further_pages);
+[[nodiscard]] std::string EncodePageHeader(std::uint64_t id, PageKind kind, std::size_t elements,
+                                           std::uint64_t overflow_pages);
 /// Returns the first kMetaBytes of meta page `id`.
 [[nodiscard]] std::string EncodeMeta(std::uint64_t id, const Meta& meta);
 /// Returns nullopt unless the magic, version, page size and checksum are all valid.
@@ -52,6 +53,6 @@ struct Meta {
 /// Requires: the page has at least kMetaChecksumOffset bytes.
 [[nodiscard]] std::uint64_t MetaChecksum(std::string_view page);
 /// Returns true if the first kSignatureBytes look like a bbolt file, even a damaged one.
-[[nodiscard]] bool BeginsLikeBolt(std::string_view start);
+[[nodiscard]] bool HasBoltSignature(std::string_view start);
 
 }  // namespace cairn::bolt

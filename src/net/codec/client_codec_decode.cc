@@ -129,7 +129,7 @@ api::BackupPart Take(wire::BackupPart* from, FieldCheck& check) {
 api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
   check.Require(from->view() >= 0 && from->view() <= static_cast<int>(api::View::kChanges),
                 "it asks for what this version does not know");
-  check.Require(from->wait_ms() <= api::kMostWaitMs, "it wants to wait for too long");
+  check.Require(from->wait_ms() <= api::kMaxWaitMs, "it wants to wait for too long");
   check.Require(from->transaction().size() <= kMaxValueBytes, "its transaction is too large");
   check.Require(
       from->transaction().empty() || from->view() == static_cast<int>(api::View::kPresent),
@@ -142,9 +142,9 @@ api::RangeCall Take(wire::RangeCall* from, FieldCheck& check) {
           .stale = from->stale(),
           .view = static_cast<api::View>(from->view()),
           .revision = from->revision(),
-          .place = from->place(),
+          .change_offset = from->place(),
           .wait_ms = from->wait_ms(),
-          .goes_on = from->goes_on(),
+          .is_continuation = from->goes_on(),
           .with_previous = from->with_previous(),
           .filter = {from->least_revision(), from->most_revision(), from->least_created(),
                      from->most_created()},
@@ -346,7 +346,7 @@ api::ChainPart Take(const wire::ChainPart& from, FieldCheck& check) {
 }
 
 api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {
-  check.Require(from.verb() <= static_cast<std::uint32_t>(api::TraceVerb::kLast) &&
+  check.Require(from.verb() <= static_cast<std::uint32_t>(api::TraceEventType::kLast) &&
                     from.refusal() <= static_cast<std::uint32_t>(api::Refusal::kLast),
                 "it tells of an event that this version does not know");
   check.Require(from.detail().size() <= api::kMaxTraceDetailBytes, "an event is too large");
@@ -355,18 +355,18 @@ api::TraceEvent Take(const wire::TraceEvent& from, FieldCheck& check) {
     return event;
   }
   event.time = from.time();
-  event.verb = static_cast<api::TraceVerb>(from.verb());
+  event.type = static_cast<api::TraceEventType>(from.verb());
   event.to = CheckedNode(from.to(), check);
   event.from = CheckedNode(from.from(), check);
   event.ballot = CheckedBallot(from.ballot(), check);
   event.accepted = CheckedBallot(from.accepted(), check);
-  event.first =
-      CheckedSlot(event.verb == api::TraceVerb::kSynced ? from.decided() : from.first(), check);
+  event.first = CheckedSlot(
+      event.type == api::TraceEventType::kSynced ? from.decided() : from.first(), check);
   event.slot = CheckedSlot(from.slot(), check);
   event.count = from.count();
-  event.by = from.by();
+  event.accepted_by = from.by();
   event.refusal = static_cast<api::Refusal>(from.refusal());
-  event.cut = from.cut();
+  event.link_cut = from.cut();
   event.detail = from.detail();
   return event;
 }
@@ -414,7 +414,7 @@ api::RangePart Take(wire::RangePart* from, FieldCheck& check) {
                       .next = CheckedBound(from->mutable_next(), check),
                       .slot = CheckedSlot(from->slot(), check),
                       .revision = from->revision(),
-                      .place = from->place(),
+                      .change_offset = from->place(),
                       .compacted = from->compacted(),
                       .previous = TakeEntries(from->previous(), check)};
   Reader authors(from->authors());

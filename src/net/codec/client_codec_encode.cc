@@ -52,14 +52,14 @@ void Put(const api::RangeCall& from, wire::Call& call) {
   to->set_stale(from.stale);
   to->set_view(static_cast<wire::RangeCall::View>(from.view));
   to->set_revision(from.revision);
-  to->set_place(from.place);
+  to->set_place(from.change_offset);
   to->set_wait_ms(from.wait_ms);
-  to->set_goes_on(from.goes_on);
+  to->set_goes_on(from.is_continuation);
   to->set_with_previous(from.with_previous);
-  to->set_least_revision(from.filter.least);
-  to->set_most_revision(from.filter.most);
-  to->set_least_created(from.filter.least_created);
-  to->set_most_created(from.filter.most_created);
+  to->set_least_revision(from.filter.min_revision);
+  to->set_most_revision(from.filter.max_revision);
+  to->set_least_created(from.filter.min_created);
+  to->set_most_created(from.filter.max_created);
   to->set_counts_rest(from.counts_rest);
   to->set_lease(from.lease);
   to->set_transaction(from.transaction);
@@ -172,7 +172,7 @@ void FillPruning(const api::StatusReport& from, wire::StatusReport* to) {
 }
 
 void FillMembers(const api::StatusReport& from, wire::StatusReport* to) {
-  if (!from.members.table.all.empty()) {
+  if (!from.members.table.entries.empty()) {
     to->set_members(EncodeMembers(from.members.table));
   }
   to->set_change_waits(from.members.waits);
@@ -303,7 +303,7 @@ void Put(const api::RangePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   to->set_next(from.next);
   to->set_slot(from.slot);
   to->set_revision(from.revision);
-  to->set_place(from.place);
+  to->set_place(from.change_offset);
   to->set_compacted(from.compacted);
 }
 
@@ -343,19 +343,19 @@ void Put(const api::TracePart& from, wire::Reply& reply, BlockLoan& /*loan*/) {
   for (const api::TraceEvent& event : from.events) {
     wire::TraceEvent* added = to->add_events();
     added->set_time(event.time);
-    added->set_verb(static_cast<std::uint32_t>(event.verb));
+    added->set_verb(static_cast<std::uint32_t>(event.type));
     added->set_to(event.to);
     added->set_from(event.from);
     Fill(event.ballot, added->mutable_ballot());
     Fill(event.accepted, added->mutable_accepted());
     // Released clients would take a sync's `first` for the start of a range.
-    event.verb == api::TraceVerb::kSynced ? added->set_decided(event.first)
-                                          : added->set_first(event.first);
+    event.type == api::TraceEventType::kSynced ? added->set_decided(event.first)
+                                               : added->set_first(event.first);
     added->set_slot(event.slot);
     added->set_count(event.count);
-    added->set_by(event.by);
+    added->set_by(event.accepted_by);
     added->set_refusal(static_cast<std::uint32_t>(event.refusal));
-    added->set_cut(event.cut);
+    added->set_cut(event.link_cut);
     added->set_detail(event.detail);
   }
 }

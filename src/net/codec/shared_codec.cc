@@ -391,7 +391,7 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to) {
   to->set_kind(static_cast<wire::ManageCall::Kind>(from.kind));
   to->set_node(from.node);
   to->set_version(from.version);
-  to->set_without(from.without);
+  to->set_without(from.skipped_nodes);
   if (from.policy != RetentionPolicy{}) {
     Fill(from.policy, to->mutable_policy());
   }
@@ -414,7 +414,7 @@ api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
       // The leader tells an admin why it adds no tenth node.
       .node = from.kind() == wire::ManageCall::ADD ? from.node() : CheckedNode(from.node(), check),
       .version = from.version(),
-      .without = from.without(),
+      .skipped_nodes = from.without(),
       .policy = CheckedPolicy(from.policy(), check),
       .slot = CheckedSlot(from.slot(), check),
       .address = CheckedAddress(from.address(), check),

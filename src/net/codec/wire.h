@@ -59,7 +59,7 @@ struct PeerHeader {
   NodeId to = 0;
   Incarnation incarnation = 0;
   replica::Stamp stamp = {};
-  replica::Seen seen = {};
+  replica::SeenStamp seen = {};
   Hash era = {};  ///< The sender's (core/replica/fencing/era.h).
 };
 

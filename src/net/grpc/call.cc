@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kContentType = "application/grpc";
 // Limits the count because an empty message takes 5 bytes of the window, but far more in a queue.
-constexpr std::size_t kMostHeld = 64;
+constexpr std::size_t kMaxUnreleasedMessages = 64;
 
 // gRPC status codes.
 constexpr int kDeadlineExceeded = 4;
@@ -28,34 +28,34 @@ bool IsCall(const http::Request& request) {
          type.substr(0, type.find_first_of("+;")) == kContentType;
 }
 
-Call::Call(http::Loop* loop, http::ExchangePtr exchange, std::size_t most_message_bytes)
-    : loop_(loop), exchange_(std::move(exchange)), reader_(most_message_bytes) {}
+Call::Call(http::Loop* loop, http::ExchangePtr exchange, std::size_t max_message_bytes)
+    : loop_(loop), exchange_(std::move(exchange)), reader_(max_message_bytes) {}
 
-void Call::Serve(http::Loop* loop, const http::ExchangePtr& exchange,
-                 std::size_t most_message_bytes, const Service& service) {
-  const auto call = std::make_shared<Call>(loop, exchange, most_message_bytes);
-  if (!call->TakeTimeout()) {
+void Call::Serve(http::Loop* loop, const http::ExchangePtr& exchange, std::size_t max_message_bytes,
+                 const Service& service) {
+  const auto call = std::make_shared<Call>(loop, exchange, max_message_bytes);
+  if (!call->SetDeadline()) {
     return;
   }
   const std::shared_ptr<Receiver> receiver = service(call);
-  if (call->is_over_) {
+  if (call->is_finished_) {
     return receiver != nullptr ? receiver->Cancel() : void();
   }
   CAIRN_CHECK(receiver != nullptr, "a service ends a call for which it has no receiver");
   call->receiver_ = receiver;
-  exchange->OnGone([call] {
-    if (const std::shared_ptr<Receiver> left = call->Finish()) {
-      left->Cancel();
+  exchange->OnCancel([call] {
+    if (const std::shared_ptr<Receiver> detached = call->Finish()) {
+      detached->Cancel();
     }
   });
-  exchange->OnBody([call](std::string_view piece, bool last) {
-    call->reader_.Add(piece);
-    call->has_last_ = last;
+  exchange->OnBody([call](std::string_view chunk, bool last) {
+    call->reader_.Add(chunk);
+    call->end_pending_ = last;
     call->Deliver();
   });
 }
 
-bool Call::TakeTimeout() {
+bool Call::SetDeadline() {
   const std::optional<std::string_view> header = request().Header("grpc-timeout");
   if (!header) {
     return true;
@@ -69,47 +69,46 @@ bool Call::TakeTimeout() {
   } else {
     timer_ = loop_->After(*timeout, expire);
   }
-  return !is_over_;
+  return !is_finished_;
 }
 
 void Call::Deliver() {
   const std::shared_ptr<Call> self = shared_from_this();
-  while (!is_over_ && held_ < kMostHeld) {
+  while (!is_finished_ && unreleased_messages_ < kMaxUnreleasedMessages) {
     Message message;
-    const Reader::Found found = reader_.Next(&message.bytes);
-    if (found == Reader::Found::kCompressed) {
+    const Reader::ReadResult result = reader_.Next(&message.bytes);
+    if (result == Reader::ReadResult::kCompressed) {
       return End({kUnimplemented, "messages must not be compressed"});
     }
-    if (found == Reader::Found::kTooLarge) {
+    if (result == Reader::ReadResult::kTooLarge) {
       return End({kResourceExhausted, "the message is larger than this server accepts"});
     }
-    if (found == Reader::Found::kNothing) {
-      if (std::exchange(has_last_, false)) {
-        reader_.held() == 0 ? receiver_->ReceiveEnd()
-                            : End({kInternal, "the request ends within a message"});
+    if (result == Reader::ReadResult::kIncomplete) {
+      if (std::exchange(end_pending_, false)) {
+        reader_.buffered() == 0 ? receiver_->ReceiveEnd()
+                                : End({kInternal, "the request ends within a message"});
       }
       return;
     }
-    ++held_;
-    message.room = {nullptr, [self, bytes = kPrefixBytes + message.bytes.size()](void* /*none*/) {
-                      self->Release(bytes);
-                    }};
+    ++unreleased_messages_;
+    message.reservation = {nullptr, [self, bytes = kPrefixBytes + message.bytes.size()](
+                                        void* /*none*/) { self->Release(bytes); }};
     receiver_->Receive(std::move(message));
   }
 }
 
 void Call::Release(std::size_t bytes) {
-  if (is_over_) {
+  if (is_finished_) {
     return;
   }
   exchange_->Release(bytes);
-  if (held_-- == kMostHeld) {
+  if (unreleased_messages_-- == kMaxUnreleasedMessages) {
     loop_->Post([self = shared_from_this()] { self->Deliver(); });  // Yields to other calls.
   }
 }
 
 void Call::Transmit(std::string bytes) {
-  if (std::exchange(has_begun_, true)) {
+  if (std::exchange(headers_sent_, true)) {
     exchange_->Write(std::move(bytes));
   } else {
     exchange_->Begin({.type = std::string(kContentType), .body = std::move(bytes)});
@@ -117,54 +116,54 @@ void Call::Transmit(std::string bytes) {
 }
 
 void Call::Send(std::string_view message) {
-  if (!is_over_) {
-    CAIRN_CHECK(missing_ == 0, "the previous message is complete");
+  if (!is_finished_) {
+    CAIRN_CHECK(remaining_bytes_ == 0, "the previous message is complete");
     Transmit(Frame(message));
   }
 }
 
 void Call::Begin(std::size_t bytes) {
-  if (is_over_) {
+  if (is_finished_) {
     return;
   }
-  CAIRN_CHECK(missing_ == 0, "the previous message is complete");
+  CAIRN_CHECK(remaining_bytes_ == 0, "the previous message is complete");
   if (bytes > std::numeric_limits<std::uint32_t>::max()) {
     return End({kResourceExhausted, "the response is larger than a message of gRPC can be"});
   }
-  missing_ = bytes;
+  remaining_bytes_ = bytes;
   Transmit(Prefix(bytes));
 }
 
-void Call::Write(std::string piece) {
-  if (piece.size() > missing_) {
-    missing_ = piece.size();
+void Call::Write(std::string chunk) {
+  if (chunk.size() > remaining_bytes_) {
+    remaining_bytes_ = chunk.size();
     End({});
-  } else if (!is_over_) {
-    missing_ -= piece.size();
-    Transmit(std::move(piece));
+  } else if (!is_finished_) {
+    remaining_bytes_ -= chunk.size();
+    Transmit(std::move(chunk));
   }
 }
 
-void Call::WhenRoom(std::function<void()> then, std::size_t bytes) {
-  exchange_->WhenRoom(bytes, std::move(then));
+void Call::WhenWritable(std::function<void()> callback, std::size_t bytes) {
+  exchange_->WhenWritable(bytes, std::move(callback));
 }
 
 void Call::End(const Status& status) {
-  if (is_over_) {
+  if (is_finished_) {
     return;
   }
   const std::shared_ptr<Call> self = shared_from_this();  // The exchange drops its callbacks.
   if (std::shared_ptr<Receiver> receiver = Finish()) {
     loop_->Defer([receiver = std::move(receiver)] { receiver->Cancel(); });
   }
-  code_ = missing_ > 0 && status.code == 0 ? kInternal : status.code;
+  code_ = remaining_bytes_ > 0 && status.code == 0 ? kInternal : status.code;
   http::Headers trailers = {{"grpc-status", std::to_string(status.code)}};
   if (!status.message.empty()) {
-    trailers.emplace_back("grpc-message", EncodeText(status.message));
+    trailers.emplace_back("grpc-message", PercentEncode(status.message));
   }
-  if (missing_ > 0) {
+  if (remaining_bytes_ > 0) {
     exchange_->Abort();
-  } else if (has_begun_) {
+  } else if (headers_sent_) {
     exchange_->End(std::move(trailers));
   } else {
     exchange_->Send({.type = std::string(kContentType), .headers = std::move(trailers)});
@@ -172,7 +171,7 @@ void Call::End(const Status& status) {
 }
 
 std::shared_ptr<Receiver> Call::Finish() {
-  is_over_ = true;
+  is_finished_ = true;
   timer_.Cancel();
   return std::exchange(receiver_, nullptr);
 }

@@ -24,7 +24,7 @@ struct Message {
   std::string bytes = {};
   /// The message counts against the client's window and the server's memory until this handle is
   /// released. While a receiver holds 64 handles, further messages wait.
-  std::shared_ptr<void> room = {};
+  std::shared_ptr<void> reservation = {};
 };
 
 /// Handles the events of one call for a service. The call keeps its receiver alive until Cancel.
@@ -55,9 +55,9 @@ class Call : public std::enable_shared_from_this<Call> {
   /// Serves an exchange for which IsCall is true. A message above `max_message_bytes` ends the
   /// call. The server's `max_body_bytes` must be at least that size plus kPrefixBytes.
   static void Serve(http::Loop* loop, const http::ExchangePtr& exchange,
-                    std::size_t most_message_bytes, const Service& service);
+                    std::size_t max_message_bytes, const Service& service);
   /// Public only so that Serve can use std::make_shared.
-  Call(http::Loop* loop, http::ExchangePtr exchange, std::size_t most_message_bytes);
+  Call(http::Loop* loop, http::ExchangePtr exchange, std::size_t max_message_bytes);
 
   /// The path is "/package.Service/Method", and the headers are the metadata.
   [[nodiscard]] const http::Request& request() const { return exchange_->request(); }
@@ -71,10 +71,10 @@ class Call : public std::enable_shared_from_this<Call> {
   /// more ends the call. Requires: the previous message is complete.
   void Begin(std::size_t bytes);
   /// Sends the next chunk of the message. Exceeding the length given to Begin resets the stream.
-  void Write(std::string piece);
+  void Write(std::string chunk);
   /// Runs `callback` once the client has read most of the output and the server has memory for
   /// `bytes` more. Replaces a pending callback.
-  void WhenRoom(std::function<void()> then, std::size_t bytes = 0);
+  void WhenWritable(std::function<void()> callback, std::size_t bytes = 0);
   /// Sends the status and ends the call. Resets the stream instead if a message is incomplete.
   void End(const Status& status);
   /// Returns the final status code: CANCELLED while the call is open or if the client dropped it.
@@ -82,7 +82,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
  private:
   /// Applies the grpc-timeout header. Returns false if that has ended the call.
-  bool TakeTimeout();
+  bool SetDeadline();
   /// Passes buffered messages to the receiver, up to its limit of unreleased messages.
   void Deliver();
   void Release(std::size_t bytes);
@@ -95,11 +95,11 @@ class Call : public std::enable_shared_from_this<Call> {
   Reader reader_;
   std::shared_ptr<Receiver> receiver_;
   http::Loop::Timer timer_;
-  std::size_t held_ = 0;
-  std::size_t missing_ = 0;  // of the outgoing message
-  bool has_last_ = false;    // The body has ended, but the receiver does not know yet.
-  bool has_begun_ = false;
-  bool is_over_ = false;
+  std::size_t unreleased_messages_ = 0;
+  std::size_t remaining_bytes_ = 0;  // of the outgoing message
+  bool end_pending_ = false;         // The body has ended, but the receiver does not know yet.
+  bool headers_sent_ = false;
+  bool is_finished_ = false;
   int code_ = 1;
 };
 

@@ -19,7 +19,7 @@ std::string Frame(std::string_view message) {
   return frame;
 }
 
-std::string EncodeText(std::string_view text) {
+std::string PercentEncode(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : text) {
@@ -34,8 +34,8 @@ std::string EncodeText(std::string_view text) {
 }
 
 std::optional<Micros> ParseTimeout(std::string_view value) {
-  constexpr std::size_t kMostDigits = 8;
-  if (value.size() < 2 || value.size() > kMostDigits + 1) {
+  constexpr std::size_t kMaxTimeoutDigits = 8;
+  if (value.size() < 2 || value.size() > kMaxTimeoutDigits + 1) {
     return std::nullopt;
   }
   std::uint32_t digits = 0;
@@ -61,31 +61,31 @@ std::optional<Micros> ParseTimeout(std::string_view value) {
   }
 }
 
-Reader::Found Reader::Next(std::string* message) {
-  if (held() < kPrefixBytes) {
-    return Found::kNothing;
+Reader::ReadResult Reader::Next(std::string* message) {
+  if (buffered() < kPrefixBytes) {
+    return ReadResult::kIncomplete;
   }
-  if (bytes_[taken_] != '\0') {
-    return Found::kCompressed;
+  if (buffer_[offset_] != '\0') {
+    return ReadResult::kCompressed;
   }
   std::size_t length = 0;
   for (std::size_t i = 1; i < kPrefixBytes; ++i) {
-    length = length << 8U | static_cast<unsigned char>(bytes_[taken_ + i]);
+    length = length << 8U | static_cast<unsigned char>(buffer_[offset_ + i]);
   }
-  if (length > most_message_bytes_) {
-    return Found::kTooLarge;
+  if (length > max_message_bytes_) {
+    return ReadResult::kTooLarge;
   }
-  if (held() < kPrefixBytes + length) {
-    return Found::kNothing;
+  if (buffered() < kPrefixBytes + length) {
+    return ReadResult::kIncomplete;
   }
-  message->assign(bytes_, taken_ + kPrefixBytes, length);
-  taken_ += kPrefixBytes + length;
-  if (taken_ >= held()) {  // The copy costs no more than the bytes that it frees.
-    bytes_.erase(0, taken_);
-    bytes_.shrink_to_fit();
-    taken_ = 0;
+  message->assign(buffer_, offset_ + kPrefixBytes, length);
+  offset_ += kPrefixBytes + length;
+  if (offset_ >= buffered()) {  // The copy costs no more than the bytes that it frees.
+    buffer_.erase(0, offset_);
+    buffer_.shrink_to_fit();
+    offset_ = 0;
   }
-  return Found::kMessage;
+  return ReadResult::kMessage;
 }
 
 }  // namespace cairn::net::grpc

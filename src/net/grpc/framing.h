@@ -19,27 +19,27 @@ inline constexpr std::size_t kPrefixBytes = 5;
 /// Returns the message with its prefix.
 [[nodiscard]] std::string Frame(std::string_view message);
 /// Encodes text for the `grpc-message` header: '%' and all but printable ASCII become %XX.
-[[nodiscard]] std::string EncodeText(std::string_view text);
+[[nodiscard]] std::string PercentEncode(std::string_view text);
 /// Parses a `grpc-timeout` header, rounding up. Returns nullopt if the value is malformed.
 [[nodiscard]] std::optional<Micros> ParseTimeout(std::string_view value);
 
 /// Splits the bytes of a stream into messages.
 class Reader {
  public:
-  enum class Found { kNothing, kMessage, kCompressed, kTooLarge };
+  enum class ReadResult { kIncomplete, kMessage, kCompressed, kTooLarge };
 
-  explicit Reader(std::size_t most_message_bytes) : most_message_bytes_(most_message_bytes) {}
+  explicit Reader(std::size_t max_message_bytes) : max_message_bytes_(max_message_bytes) {}
 
-  void Add(std::string_view bytes) { bytes_ += bytes; }
+  void Add(std::string_view bytes) { buffer_ += bytes; }
   /// Extracts the next message. After kCompressed or kTooLarge the stream is unusable.
-  Found Next(std::string* message);
+  ReadResult Next(std::string* message);
   /// Returns the number of bytes that Next has not consumed.
-  [[nodiscard]] std::size_t held() const { return bytes_.size() - taken_; }
+  [[nodiscard]] std::size_t buffered() const { return buffer_.size() - offset_; }
 
  private:
-  std::size_t most_message_bytes_;
-  std::string bytes_;
-  std::size_t taken_ = 0;
+  std::size_t max_message_bytes_;
+  std::string buffer_;
+  std::size_t offset_ = 0;
 };
 
 }  // namespace cairn::net::grpc

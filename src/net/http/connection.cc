@@ -17,12 +17,12 @@ namespace {
 // The start of HTTP/2's preface (RFC 9113, section 3.4), both in plaintext and after ALPN.
 constexpr std::string_view kPreface = "PRI ";
 // These limits keep one connection from starving the others.
-constexpr int kReadsATurn = 16;
-constexpr int kWritesATurn = 4;
-constexpr std::size_t kWriteBytes = 64 * 1024;
+constexpr int kMaxReadsPerTurn = 16;
+constexpr int kMaxWritesPerTurn = 4;
+constexpr std::size_t kWriteBatchBytes = 64 * 1024;
 
 /// Converts the result of recv or send. `events` is what to wait for if the call would block.
-Moved MovedBy(ssize_t count, short events) {
+IoResult ToIoResult(ssize_t count, short events) {
   if (count > 0) {
     return {.bytes = static_cast<std::size_t>(count)};
   }
@@ -31,22 +31,23 @@ Moved MovedBy(ssize_t count, short events) {
 
 }  // namespace
 
-Connection::Connection(Site* site, Shared* shared, int fd, const TlsIdentity& tls, bool is_surplus)
+Connection::Connection(ServerContext* server, SharedState* shared, int fd, const TlsIdentity& tls,
+                       bool is_over_limit)
     : shared_(shared),
-      client_(site, [this] { Wake(); }),
-      socket_(std::in_place, site->loop, fd),
+      client_(server, [this] { Wake(); }),
+      socket_(std::in_place, server->loop, fd),
       tls_(tls == nullptr ? nullptr : std::make_unique<TlsSession>(tls, fd, &shared->warn)),
       protocol_(NewHttp1(&client_)),
-      greeting_(""),
-      unread_(&client_.replies),
+      first_bytes_(""),
+      unsent_claim_(&client_.replies),
       read_waits_for_(POLLIN) {
-  client_.is_surplus = is_surplus;
-  if (site->options.checks_users) {
+  client_.is_over_limit = is_over_limit;
+  if (server->options.checks_users) {
     client_.denial = CheckLocalUser(fd).message();
   }
 }
 
-void Connection::Run(void (Connection::*step)()) {
+void Connection::RunStep(void (Connection::*step)()) {
   const auto self = shared_from_this();
   try {
     CheckCertificate();
@@ -63,19 +64,19 @@ void Connection::CheckCertificate() {
     return;
   }
   client_.peer = tls_->peer();
-  if (const std::string why = tls_->Distrust(shared_->identity()); !why.empty()) {
-    shared_->warn(RefusalLine(*client_.peer, why));
+  if (const std::string reason = tls_->RecheckPeer(shared_->identity()); !reason.empty()) {
+    shared_->warn(DescribeRefusedCertificate(*client_.peer, reason));
     Close();
   }
 }
 
-void Connection::Await(Watcher::For what, void (Connection::*step)()) {
-  socket_->Wait(what, [this, step] { Run(step); });
+void Connection::Await(FdMonitor::Event event, void (Connection::*step)()) {
+  socket_->Wait(event, [this, step] { RunStep(step); });
 }
 
 void Connection::Wake() {
-  if (socket_ && !std::exchange(woken_, true)) {
-    client_.site->loop->Defer([self = shared_from_this()] { self->Run(&Connection::Flush); });
+  if (socket_ && !std::exchange(flush_scheduled_, true)) {
+    client_.server->loop->Defer([self = shared_from_this()] { self->RunStep(&Connection::Flush); });
   }
 }
 
@@ -83,28 +84,28 @@ void Connection::Read() {
   if (protocol_ == nullptr) {
     return Discard();
   }
-  auto& buffer = shared_->in;
+  auto& buffer = shared_->read_buffer;
   // Stops reading while output is stuck, or a client could request replies without limit.
-  for (int i = 0; i < kReadsATurn && unsent_.empty() && protocol_->wants_bytes(); ++i) {
-    const Moved moved =
+  for (int i = 0; i < kMaxReadsPerTurn && unsent_.empty() && protocol_->wants_bytes(); ++i) {
+    const IoResult io =
         tls_ ? tls_->Read(buffer)
-             : MovedBy(::recv(socket_->fd(), buffer.data(), buffer.size(), 0), POLLIN);
-    read_waits_for_ = moved.waits_for;
+             : ToIoResult(::recv(socket_->fd(), buffer.data(), buffer.size(), 0), POLLIN);
+    read_waits_for_ = io.waits_for;
     if (tls_ && tls_->peer() != client_.peer) {
       CheckCertificate();  // The handshake may have begun before a reload.
       if (!socket_) {
         return;
       }
     }
-    if (moved.bytes == 0) {
-      if (moved.waits_for == 0 && !std::exchange(client_ended_, true)) {
+    if (io.bytes == 0) {
+      if (io.waits_for == 0 && !std::exchange(received_eof_, true)) {
         protocol_->ReceiveEnd();
       }
       break;
     }
-    shared_->received += moved.bytes;
-    Receive({buffer.data(), moved.bytes});
-    if (!tls_ && moved.bytes < buffer.size()) {
+    shared_->received += io.bytes;
+    Receive({buffer.data(), io.bytes});
+    if (!tls_ && io.bytes < buffer.size()) {
       break;
     }
   }
@@ -112,42 +113,42 @@ void Connection::Read() {
 }
 
 void Connection::Receive(std::string_view bytes) {
-  if (!greeting_) {
+  if (!first_bytes_) {
     return protocol_->Receive(bytes);
   }
-  *greeting_ += bytes;
-  if (greeting_->starts_with(kPreface)) {
+  *first_bytes_ += bytes;
+  if (first_bytes_->starts_with(kPreface)) {
     protocol_ = NewHttp2(&client_);
-  } else if (kPreface.starts_with(*greeting_)) {
+  } else if (kPreface.starts_with(*first_bytes_)) {
     return;
   }
-  protocol_->Receive(*std::exchange(greeting_, std::nullopt));
+  protocol_->Receive(*std::exchange(first_bytes_, std::nullopt));
 }
 
 void Connection::Write(std::string_view bytes) {
   while (!bytes.empty()) {
-    const Moved moved =
+    const IoResult io =
         tls_ ? tls_->Write(bytes)
-             : MovedBy(::send(socket_->fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL), POLLOUT);
-    if (moved.bytes == 0 && moved.waits_for != POLLOUT) {
+             : ToIoResult(::send(socket_->fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL), POLLOUT);
+    if (io.bytes == 0 && io.waits_for != POLLOUT) {
       return Close();  // also if TLS wants to read, which means an unfinished handshake
     }
-    if (moved.bytes == 0) {
+    if (io.bytes == 0) {
       break;
     }
-    shared_->sent += moved.bytes;
-    progress_.Add(moved.bytes);
-    bytes.remove_prefix(moved.bytes);
+    shared_->sent += io.bytes;
+    progress_.Add(io.bytes);
+    bytes.remove_prefix(io.bytes);
   }
   if (unsent_.empty() && !bytes.empty()) {
     progress_ = {.at = Loop::now()};
   }
   std::string(bytes).swap(unsent_);
-  unread_.Set(unsent_.size());
+  unsent_claim_.Set(unsent_.size());
 }
 
 void Connection::Flush() {
-  woken_ = false;
+  flush_scheduled_ = false;
   if (protocol_ == nullptr) {
     return;
   }
@@ -155,63 +156,63 @@ void Connection::Flush() {
     Write(unsent_);
   }
   bool has_more = true;
-  for (int i = 0; i < kWritesATurn && has_more && socket_ && unsent_.empty(); ++i) {
-    shared_->out.clear();
-    protocol_->Produce(kWriteBytes, &shared_->out);
-    has_more = shared_->out.size() >= kWriteBytes;
-    Write(shared_->out);
+  for (int i = 0; i < kMaxWritesPerTurn && has_more && socket_ && unsent_.empty(); ++i) {
+    shared_->write_buffer.clear();
+    protocol_->Produce(kWriteBatchBytes, &shared_->write_buffer);
+    has_more = shared_->write_buffer.size() >= kWriteBatchBytes;
+    Write(shared_->write_buffer);
   }
   if (!socket_) {
     return;
   }
   if (!unsent_.empty()) {
-    Await(Watcher::For::kWrite, &Connection::Flush);
+    Await(FdMonitor::Event::kWrite, &Connection::Flush);
   } else if (has_more) {
-    Await(Watcher::For::kWrite, &Connection::Read);  // yields to other connections
-  } else if (protocol_->over()) {
+    Await(FdMonitor::Event::kWrite, &Connection::Read);  // yields to other connections
+  } else if (protocol_->finished()) {
     return Linger();
-  } else if (client_ended_ || !protocol_->wants_bytes()) {
-    Await(Watcher::For::kError, &Connection::Close);
+  } else if (received_eof_ || !protocol_->wants_bytes()) {
+    Await(FdMonitor::Event::kError, &Connection::Close);
   } else {
-    Await(read_waits_for_ == POLLOUT ? Watcher::For::kWrite : Watcher::For::kRead,
+    Await(read_waits_for_ == POLLOUT ? FdMonitor::Event::kWrite : FdMonitor::Event::kRead,
           &Connection::Read);
   }
-  shared_->flushed();
+  shared_->on_flushed();
 }
 
 void Connection::Linger() {
   protocol_.reset();
   tls_.reset();  // sends close_notify
   ::shutdown(socket_->fd(), SHUT_WR);
-  lingers_until_ = Loop::now() + kLingerTime;
+  linger_deadline_ = Loop::now() + kLingerTime;
   Discard();
 }
 
 void Connection::Discard() {
-  const Moved moved =
-      MovedBy(::recv(socket_->fd(), shared_->in.data(), shared_->in.size(), 0), POLLIN);
-  discarded_ += moved.bytes;
-  if ((moved.bytes == 0 && moved.waits_for == 0) || discarded_ >= kMostDiscarded) {
+  const IoResult io = ToIoResult(
+      ::recv(socket_->fd(), shared_->read_buffer.data(), shared_->read_buffer.size(), 0), POLLIN);
+  discarded_ += io.bytes;
+  if ((io.bytes == 0 && io.waits_for == 0) || discarded_ >= kMaxDiscardedBytes) {
     return Close();
   }
-  Await(Watcher::For::kRead, &Connection::Read);
+  Await(FdMonitor::Event::kRead, &Connection::Read);
 }
 
-void Connection::CheckTimes(Micros now) {
+void Connection::CheckTimeouts(Micros now) {
   CheckCertificate();
   if (protocol_ != nullptr) {
-    protocol_->CheckTimes(now);
-  } else if (now > lingers_until_) {
+    protocol_->CheckTimeouts(now);
+  } else if (now > linger_deadline_) {
     Close();
   }
 }
 
-void Connection::DropUnread(Micros since, std::size_t keep, bool or_close) {
+void Connection::DropUnreadReplies(Micros since, std::size_t keep_bytes, bool may_close) {
   if (protocol_ != nullptr) {
-    protocol_->DropUnread(since, keep);
+    protocol_->DropUnreadReplies(since, keep_bytes);
   }
-  if (or_close && !unsent_.empty() && progress_.at <= since &&
-      client_.site->replies.used() > keep) {
+  if (may_close && !unsent_.empty() && progress_.at <= since &&
+      client_.server->replies.used() > keep_bytes) {
     Close();
   }
 }
@@ -222,9 +223,9 @@ void Connection::Drain() {
   }
 }
 
-void Connection::Dismiss() {
+void Connection::AnnounceClose() {
   if (protocol_ != nullptr) {
-    protocol_->Dismiss();
+    protocol_->AnnounceClose();
   }
 }
 
@@ -236,8 +237,8 @@ void Connection::Close() {
   tls_.reset();
   socket_.reset();
   protocol_.reset();
-  unread_.Drop();
-  shared_->closed(this);
+  unsent_claim_.Drop();
+  shared_->on_closed(this);
 }
 
 }  // namespace cairn::net::http

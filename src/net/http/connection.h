@@ -20,38 +20,40 @@ namespace cairn::net::http {
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   /// Callbacks, buffers and counters that all connections of a server share.
-  struct Shared {
-    std::function<void(Connection*)> closed;
-    std::function<void()> flushed;
+  struct SharedState {
+    std::function<void(Connection*)> on_closed;
+    std::function<void()> on_flushed;
     std::function<TlsIdentity()> identity;         ///< Returns the server's current identity.
     std::function<void(const std::string&)> warn;  ///< Logs a line, rate-limited.
-    std::array<char, 16 * 1024> in = {};  ///< Fits a TLS record, so OpenSSL holds nothing back.
-    std::string out = {};
+    std::array<char, 16 * 1024> read_buffer =
+        {};  ///< Fits a TLS record, so OpenSSL holds nothing back.
+    std::string write_buffer = {};
     std::atomic<std::uint64_t> received = 0;
     std::atomic<std::uint64_t> sent = 0;
   };
 
   /// Takes ownership of `fd`. `tls` is null for plaintext. See ClientContext for `is_over_limit`.
-  Connection(Site* site, Shared* shared, int fd, const TlsIdentity& tls, bool is_surplus);
+  Connection(ServerContext* server, SharedState* shared, int fd, const TlsIdentity& tls,
+             bool is_over_limit);
 
   /// Schedules a flush for the end of this turn, after which the connection waits for its socket.
   void Wake();
   /// Enforces the timeouts, and closes the connection if its certificate is no longer trusted.
-  void CheckTimes(Micros now);
+  void CheckTimeouts(Micros now);
   /// As in Protocol. With `may_close`, also closes a socket that has been stalled since `since`.
-  void DropUnread(Micros since, std::size_t keep, bool or_close);
+  void DropUnreadReplies(Micros since, std::size_t keep_bytes, bool may_close);
   void Drain();
-  void Dismiss();
+  void AnnounceClose();
   /// Ends all streams and closes the socket. Afterwards the connection does not use the server.
   void Close();
-  [[nodiscard]] const Client& client() const { return client_; }
+  [[nodiscard]] const ClientContext& client() const { return client_; }
 
  private:
   /// Runs a step. If it throws, as when out of memory, only this connection is closed.
-  void Run(void (Connection::*step)());
+  void RunStep(void (Connection::*step)());
   /// Closes the connection and logs the reason if the client's certificate is no longer trusted.
   void CheckCertificate();
-  void Await(Watcher::For what, void (Connection::*step)());
+  void Await(FdMonitor::Event event, void (Connection::*step)());
   void Read();
   void Receive(std::string_view bytes);
   void Flush();
@@ -62,19 +64,19 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Linger();
   void Discard();
 
-  Shared* const shared_;
-  Client client_;
-  std::optional<Watcher> socket_;  // empty once closed
+  SharedState* const shared_;
+  ClientContext client_;
+  std::optional<FdMonitor> socket_;  // empty once closed
   std::unique_ptr<TlsSession> tls_;
-  std::unique_ptr<Protocol> protocol_;   // null while lingering, and once closed
-  std::optional<std::string> greeting_;  // kept until they identify the protocol
+  std::unique_ptr<Protocol> protocol_;      // null while lingering, and once closed
+  std::optional<std::string> first_bytes_;  // kept until they identify the protocol
   std::string unsent_;
-  Pool::Claim unread_;
+  MemoryBudget::Claim unsent_claim_;
   Progress progress_;
   short read_waits_for_;
-  bool woken_ = false;
-  bool client_ended_ = false;
-  Micros lingers_until_ = 0;
+  bool flush_scheduled_ = false;
+  bool received_eof_ = false;
+  Micros linger_deadline_ = 0;
   std::size_t discarded_ = 0;
 };
 

@@ -29,11 +29,11 @@ class Exchange {
   /// Sets a callback that runs once if the exchange ends without Send, End or Abort: the client
   /// closed the connection, reset the stream or exceeded a limit, or the server is stopping. A
   /// reply to HEAD also ends this way after Begin.
-  virtual void OnGone(std::function<void()> gone) = 0;
+  virtual void OnCancel(std::function<void()> callback) = 0;
 
   /// Sets the callback that gets each chunk of a streamed body (ServerOptions::is_streamed). The
   /// last chunk may be empty. The handler must call this before it returns.
-  virtual void OnBody(std::function<void(std::string_view piece, bool last)> take) = 0;
+  virtual void OnBody(std::function<void(std::string_view chunk, bool last)> callback) = 0;
   /// Lets the client send `bytes` more. A streamed body counts against the server's memory until it
   /// is released or the exchange ends, so a call with one message need not release anything. At
   /// most `max_body_bytes` can be unreleased. An unfinished body times out after `idle_timeout`
@@ -47,19 +47,19 @@ class Exchange {
   /// Sends the head of a reply of unknown length; `reply.body` is the first chunk.
   virtual void Begin(Reply reply) = 0;
   /// Sends a chunk after Begin. Buffers without limit, so use WhenWritable for backpressure.
-  virtual void Write(std::string piece) = 0;
+  virtual void Write(std::string chunk) = 0;
   /// Ends the reply after Begin. HTTP/1.0 has no trailers.
   virtual void End(Headers trailers) = 0;
   /// Aborts the reply: resets the HTTP/2 stream, or closes the HTTP/1.x connection.
   virtual void Abort() = 0;
 
   /// Returns whether the exchange is open and less than 64 KiB of its output is unsent.
-  [[nodiscard]] virtual bool HasRoom() const = 0;
+  [[nodiscard]] virtual bool IsWritable() const = 0;
   /// Runs `callback` once IsWritable is true and the server has reserved memory for `bytes` more.
   /// Reservations are granted in order, but up to 64 KiB never wait for other exchanges. Call this
   /// before producing a large chunk, even before Begin or Send. The reservation lasts until the
   /// next write or the next WhenWritable, which also replaces a pending callback.
-  virtual void WhenRoom(std::size_t bytes, std::function<void()> then) = 0;
+  virtual void WhenWritable(std::size_t bytes, std::function<void()> callback) = 0;
 };
 
 using ExchangePtr = std::shared_ptr<Exchange>;

@@ -21,9 +21,9 @@ constexpr std::string_view kStatusLine = "HTTP/1.1 ";
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
 // A half-closed client may still wait for its reply, so the handler gets this long to finish.
-constexpr Micros kHalfClosedFor = 10 * kSecond;
+constexpr Micros kHalfCloseTimeout = 10 * kSecond;
 
-std::string_view ViewOf(beast::string_view text) { return {text.data(), text.size()}; }
+std::string_view ToStringView(beast::string_view text) { return {text.data(), text.size()}; }
 
 void AppendFields(const Headers& fields, std::string* out) {
   for (const auto& [name, value] : fields) {
@@ -35,7 +35,7 @@ void AppendFields(const Headers& fields, std::string* out) {
 class Parser final : public beast::http::basic_parser<true> {
  public:
   explicit Parser(Stream* stream) : stream_(stream) {
-    header_limit(kMostHeadBytes);
+    header_limit(kMaxRequestHeadBytes);
     body_limit(std::numeric_limits<std::uint64_t>::max());  // the stream enforces the limit
   }
 
@@ -46,13 +46,13 @@ class Parser final : public beast::http::basic_parser<true> {
   void on_request_impl(beast::http::verb /*verb*/, Text method, Text target, int version,
                        Error& /*error*/) override {
     stream_->head().request.version = version;
-    stream_->head().Add(":method", ViewOf(method));
-    stream_->head().Add(":path", ViewOf(target));
+    stream_->head().Add(":method", ToStringView(method));
+    stream_->head().Add(":path", ToStringView(target));
   }
   void on_field_impl(beast::http::field /*field*/, Text name, Text value,
                      Error& /*error*/) override {
     if (!is_header_done()) {  // trailers are dropped
-      stream_->head().Add(ViewOf(name), ViewOf(value));
+      stream_->head().Add(ToStringView(name), ToStringView(value));
     }
   }
 #if BOOST_VERSION >= 109000
@@ -60,14 +60,14 @@ class Parser final : public beast::http::basic_parser<true> {
                              Error& /*error*/) override {}
 #endif
   std::size_t on_body_impl(Text body, Error& /*error*/) override {
-    stream_->TakeBody(ViewOf(body), false);
+    stream_->ReceiveBody(ToStringView(body), false);
     return body.size();
   }
   std::size_t on_chunk_body_impl(std::uint64_t /*left*/, Text body, Error& error) override {
     return on_body_impl(body, error);
   }
   void on_chunk_header_impl(std::uint64_t size, Text /*extensions*/, Error& /*error*/) override {
-    stream_->Announce(size);
+    stream_->ExpectBodyBytes(size);
   }
   void on_response_impl(int /*code*/, Text /*reason*/, int /*version*/, Error& /*error*/) override {
   }
@@ -81,74 +81,75 @@ class Parser final : public beast::http::basic_parser<true> {
 
 class Http1 final : public Protocol {
  public:
-  explicit Http1(Client* client)
-      : client_(client), buffered_(&client->small_requests), waits_since_(Loop::now()) {}
+  explicit Http1(ClientContext* client)
+      : client_(client), input_claim_(&client->small_requests), waiting_since_(Loop::now()) {}
   ~Http1() override { EndRequest(); }
 
   void Receive(std::string_view bytes) override {
-    if (in_.empty() && stream_ == nullptr) {
-      waits_since_ = Loop::now();
+    if (input_.empty() && stream_ == nullptr) {
+      waiting_since_ = Loop::now();
     }
-    in_ += bytes;
+    input_ += bytes;
     Parse();
   }
 
-  void ReceiveEnd() override { ended_at_ = Loop::now(); }
+  void ReceiveEnd() override { eof_at_ = Loop::now(); }
 
   [[nodiscard]] bool wants_bytes() const override {
     // Keeps reading while the handler works, in order to notice a disconnect.
-    return stream_ == nullptr || stream_->room() > 0 ||
-           (stream_->has_body() && in_.size() < kMostHeadBytes && !client_->small_requests.full());
+    return stream_ == nullptr || stream_->receive_window() > 0 ||
+           (stream_->body_complete() && input_.size() < kMaxRequestHeadBytes &&
+            !client_->small_requests.full());
   }
 
-  void Produce(std::size_t enough, std::string* out) override {
-    while (!over_ && out->size() < enough) {
+  void Produce(std::size_t target_bytes, std::string* out) override {
+    while (!finished_ && out->size() < target_bytes) {
       Parse();
       if (stream_ == nullptr) {
-        over_ = last_ || ended_at_ != 0;
+        finished_ = is_last_request_ || eof_at_ != 0;
         return;
       }
-      if (!ProduceReply(enough, out)) {
+      if (!ProduceReply(target_bytes, out)) {
         return;
       }
-      over_ = over_ || last_;
+      finished_ = finished_ || is_last_request_;
       EndRequest();
     }
   }
 
-  [[nodiscard]] bool over() const override { return over_; }
+  [[nodiscard]] bool finished() const override { return finished_; }
 
-  void CheckTimes(Micros now) override {
-    const ServerOptions& options = client_->site->options;
+  void CheckTimeouts(Micros now) override {
+    const ServerOptions& options = client_->server->options;
     if (stream_ != nullptr) {
-      stream_->CheckBody(now);
-      if (ended_at_ != 0 && stream_->open() && now > ended_at_ + kHalfClosedFor) {
-        stream_->Break();
+      stream_->CheckBodyTimeout(now);
+      if (eof_at_ != 0 && stream_->open() && now > eof_at_ + kHalfCloseTimeout) {
+        stream_->Cancel();
       }
-    } else if (client_->is_surplus) {
+    } else if (client_->is_over_limit) {
       BeginRequest();
-      stream_->TakeHead(true);
-    } else if (!in_.empty() && now > waits_since_ + options.head_patience) {
+      stream_->ReceiveHead(true);
+    } else if (!input_.empty() && now > waiting_since_ + options.head_timeout) {
       RefuseHead(408, "the request did not come to its end in time");
-    } else if (in_.empty() && now > waits_since_ + options.patience) {
+    } else if (input_.empty() && now > waiting_since_ + options.idle_timeout) {
       Drain();
     }
   }
 
-  void DropUnread(Micros since, std::size_t keep) override {
+  void DropUnreadReplies(Micros since, std::size_t keep_bytes) override {
     if (stream_ != nullptr && stream_->IsUnreadSince(since) &&
-        client_->site->replies.used() > keep) {
-      stream_->Break();
+        client_->server->replies.used() > keep_bytes) {
+      stream_->Cancel();
     }
   }
 
   void Drain() override {
-    last_ = true;
+    is_last_request_ = true;
     client_->wake();
   }
 
   /// HTTP/1.x can announce the close only in a response.
-  void Dismiss() override { is_dismissed_ = true; }
+  void AnnounceClose() override { close_after_reply_ = true; }
 
  private:
   void BeginRequest() {
@@ -162,34 +163,35 @@ class Http1 final : public Protocol {
     }
     parser_.reset();
     chunked_ = probed_ = false;
-    searched_ = 0;
-    waits_since_ = Loop::now();
+    searched_bytes_ = 0;
+    waiting_since_ = Loop::now();
   }
 
-  void RefuseHead(int status, const char* why) {
+  void RefuseHead(int status, const char* reason) {
     BeginRequest();
-    stream_->head().Refuse(status, why);
-    stream_->TakeHead(true);
+    stream_->head().Refuse(status, reason);
+    stream_->ReceiveHead(true);
   }
 
   void Parse() {
-    std::string_view rest = std::string_view(in_).substr(parsed_);
-    if (stream_ == nullptr && !last_) {
+    std::string_view rest = std::string_view(input_).substr(parsed_bytes_);
+    if (stream_ == nullptr && !is_last_request_) {
       ParseHead(&rest);
     }
-    while (stream_ != nullptr && stream_->room() > 0 && !rest.empty() && ParseBody(&rest)) {
+    while (stream_ != nullptr && stream_->receive_window() > 0 && !rest.empty() &&
+           ParseBody(&rest)) {
     }
-    parsed_ = in_.size() - rest.size();
-    if (parsed_ >= rest.size() && parsed_ > 0) {
-      std::string(rest).swap(in_);
-      parsed_ = 0;
+    parsed_bytes_ = input_.size() - rest.size();
+    if (parsed_bytes_ >= rest.size() && parsed_bytes_ > 0) {
+      std::string(rest).swap(input_);
+      parsed_bytes_ = 0;
     }
-    buffered_.Set(in_.size());
-    if (!in_.empty() && client_->small_requests.full() && !last_) {
+    input_claim_.Set(input_.size());
+    if (!input_.empty() && client_->small_requests.full() && !is_last_request_) {
       if (stream_ == nullptr) {
-        RefuseHead(503, kNoRoom);
-      } else if (stream_->open() && !stream_->has_body()) {
-        stream_->Refuse(503, kNoRoom);
+        RefuseHead(503, kOverloadedMessage);
+      } else if (stream_->open() && !stream_->body_complete()) {
+        stream_->Refuse(503, kOverloadedMessage);
       }
     }
   }
@@ -197,12 +199,12 @@ class Http1 final : public Protocol {
   void ParseHead(std::string_view* rest) {
     while (rest->starts_with(kLineEnd)) {  // RFC 9112, section 2.2
       rest->remove_prefix(kLineEnd.size());
-      searched_ = 0;
+      searched_bytes_ = 0;
     }
-    const std::size_t end = rest->substr(0, kMostHeadBytes).find(kHeadEnd, searched_);
+    const std::size_t end = rest->substr(0, kMaxRequestHeadBytes).find(kHeadEnd, searched_bytes_);
     if (end == std::string_view::npos) {
-      searched_ = rest->size() - std::min(rest->size(), kHeadEnd.size());
-      if (rest->size() >= kMostHeadBytes) {
+      searched_bytes_ = rest->size() - std::min(rest->size(), kHeadEnd.size());
+      if (rest->size() >= kMaxRequestHeadBytes) {
         RefuseHead(431, kHeadTooLarge);
       }
       return;
@@ -222,8 +224,8 @@ class Http1 final : public Protocol {
                              "the request line or a header is malformed, or the length of the "
                              "body is stated in two ways");
     }
-    last_ = error || !parser_->keep_alive();
-    stream_->TakeHead(parser_->is_done());
+    is_last_request_ = error || !parser_->keep_alive();
+    stream_->ReceiveHead(parser_->is_done());
   }
 
   /// Returns false if more bytes are needed.
@@ -232,22 +234,22 @@ class Http1 final : public Protocol {
     const std::size_t used =
         parser_->put(boost::asio::const_buffer(rest->data(), rest->size()), error);
     rest->remove_prefix(used);
-    if (error == beast::http::error::need_more && rest->size() <= kMostHeadBytes) {
+    if (error == beast::http::error::need_more && rest->size() <= kMaxRequestHeadBytes) {
       return false;
     }
     if (error && stream_->open()) {
       stream_->Refuse(400, "a chunk or a trailer of the body is malformed or too long");
     } else if (parser_->is_done()) {
-      stream_->TakeBody({}, true);
+      stream_->ReceiveBody({}, true);
     }
     return true;
   }
 
   /// Returns true if the request is finished.
-  bool ProduceReply(std::size_t enough, std::string* out) {
+  bool ProduceReply(std::size_t target_bytes, std::string* out) {
     Stream::Output& output = stream_->output();
-    if (output.aborted || (ended_at_ != 0 && stream_->room() > 0)) {
-      over_ = true;
+    if (output.aborted || (eof_at_ != 0 && stream_->receive_window() > 0)) {
+      finished_ = true;
       return true;
     }
     if (std::exchange(output.wants_continue, false) && !output.began) {
@@ -256,17 +258,17 @@ class Http1 final : public Protocol {
     if (output.head) {
       ProduceHead(*std::exchange(output.head, std::nullopt), out);
     }
-    while (out->size() < enough && !stream_->unsent().empty()) {
-      std::string_view piece = stream_->unsent().substr(0, enough);
+    while (out->size() < target_bytes && !stream_->unsent().empty()) {
+      std::string_view chunk = stream_->unsent().substr(0, target_bytes);
       if (chunked_) {
         // Ends the chunk at a line end, because some clients treat each chunk as one line.
-        piece = piece.substr(0, piece.find_first_not_of('\n', piece.find('\n')));
+        chunk = chunk.substr(0, chunk.find_first_not_of('\n', chunk.find('\n')));
         std::array<char, 16> size{};
-        out->append(size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr);
+        out->append(size.data(), std::to_chars(size.begin(), size.end(), chunk.size(), 16).ptr);
         out->append(kLineEnd);
       }
-      out->append(piece).append(chunked_ ? kLineEnd : "");
-      stream_->Sent(piece.size());
+      out->append(chunk).append(chunked_ ? kLineEnd : "");
+      stream_->MarkSent(chunk.size());
     }
     if (output.ended && stream_->unsent().empty()) {
       if (chunked_) {
@@ -279,7 +281,7 @@ class Http1 final : public Protocol {
     // A closed client and a half-closed client look the same until they get a byte, which the
     // closed client answers with a reset. So probe with bytes that are valid whatever follows: the
     // start of the status line, or a leading zero of the next chunk's size.
-    if (ended_at_ != 0 && !std::exchange(probed_, true)) {
+    if (eof_at_ != 0 && !std::exchange(probed_, true)) {
       out->append(!output.began ? kStatusLine : chunked_ ? "0" : "");
     }
     return false;
@@ -287,40 +289,43 @@ class Http1 final : public Protocol {
 
   void ProduceHead(const Reply& reply, std::string* out) {
     const Stream::Output& output = stream_->output();
-    const bool is_old = stream_->request().version == 10;
-    chunked_ = !output.has_length && !is_old;
+    const bool is_http10 = stream_->request().version == 10;
+    chunked_ = !output.has_length && !is_http10;
     // After a refusal the connection may still hold bytes of the refused request.
-    last_ = last_ || is_dismissed_ || output.refused || (!output.has_length && is_old);
+    is_last_request_ = is_last_request_ || close_after_reply_ || output.refused ||
+                       (!output.has_length && is_http10);
     out->append(std::exchange(probed_, false) ? "" : kStatusLine);
     out->append(std::to_string(reply.status)).append(" ");
     out->append(
-        ViewOf(beast::http::obsolete_reason(static_cast<beast::http::status>(reply.status))));
+        ToStringView(beast::http::obsolete_reason(static_cast<beast::http::status>(reply.status))));
     out->append("\r\nContent-Type: ").append(reply.type).append(kLineEnd);
     AppendFields(reply.headers, out);
     out->append(chunked_ ? "Transfer-Encoding: chunked\r\n" : "");
-    out->append(is_old && !last_ ? "Connection: keep-alive\r\n" : "");
+    out->append(is_http10 && !is_last_request_ ? "Connection: keep-alive\r\n" : "");
     // The advertised timeout is a little shorter than the default idle timeout.
-    out->append(last_ ? "Connection: close\r\n\r\n" : "Keep-Alive: timeout=25\r\n\r\n");
+    out->append(is_last_request_ ? "Connection: close\r\n\r\n" : "Keep-Alive: timeout=25\r\n\r\n");
   }
 
-  Client* const client_;
-  std::string in_;
-  std::size_t parsed_ = 0;
-  std::size_t searched_ = 0;  // unparsed bytes already searched for the end of a head
-  Pool::Claim buffered_;
+  ClientContext* const client_;
+  std::string input_;
+  std::size_t parsed_bytes_ = 0;
+  std::size_t searched_bytes_ = 0;  // unparsed bytes already searched for the end of a head
+  MemoryBudget::Claim input_claim_;
   std::shared_ptr<Stream> stream_;  // null between requests
   std::unique_ptr<Parser> parser_;
-  Micros waits_since_;   // for the next head, or the rest of it
-  Micros ended_at_ = 0;  // when the client half-closed; 0 if it has not
+  Micros waiting_since_;  // for the next head, or the rest of it
+  Micros eof_at_ = 0;     // when the client half-closed; 0 if it has not
   bool chunked_ = false;
   bool probed_ = false;
-  bool is_dismissed_ = false;
-  bool last_ = false;
-  bool over_ = false;
+  bool close_after_reply_ = false;
+  bool is_last_request_ = false;
+  bool finished_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Protocol> NewHttp1(Client* client) { return std::make_unique<Http1>(client); }
+std::unique_ptr<Protocol> NewHttp1(ClientContext* client) {
+  return std::make_unique<Http1>(client);
+}
 
 }  // namespace cairn::net::http

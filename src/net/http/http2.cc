@@ -13,19 +13,19 @@
 namespace cairn::net::http {
 namespace {
 
-constexpr std::uint32_t kStreamsOfOne = 1000;
+constexpr std::uint32_t kMaxConcurrentStreams = 1000;
 // The connection's window reopens as soon as bytes arrive, so no stream blocks another. The
 // streams' windows bound the memory.
 constexpr std::int32_t kConnectionWindow = 4 << 20;
 // Go clients send a ping with almost every request. To save a packet, the ack goes out with the
 // next frames, or after this delay at the latest.
-constexpr Micros kPongWithin = 10'000;
-constexpr std::size_t kMostPings = 1000;
+constexpr Micros kMaxPingAckDelay = 10'000;
+constexpr std::size_t kMaxPendingPings = 1000;
 // grpc-java waits at least twice as long before it probes a silent connection. More pings could
 // stall Go's client, which stops reading while 50 of its acks are queued behind a slow body.
-constexpr Micros kPingEvery = 5 * kSecond;
+constexpr Micros kHttp2PingInterval = 5 * kSecond;
 
-nghttp2_nv FieldOf(std::string_view name, std::string_view value) {
+nghttp2_nv MakeField(std::string_view name, std::string_view value) {
   // nghttp2 only reads the bytes, and converts its own copy of the name to lower case.
   const auto bytes = [](std::string_view text) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
@@ -33,13 +33,13 @@ nghttp2_nv FieldOf(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-std::string_view TextOf(const std::uint8_t* bytes, std::size_t size) {
+std::string_view BytesToView(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
 class Http2 final : public Protocol {
  public:
-  explicit Http2(Client* client) : client_(client), head_since_(Loop::now()) {
+  explicit Http2(ClientContext* client) : client_(client), head_started_at_(Loop::now()) {
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_option* option = nullptr;
     if (nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&option) == 0) {
@@ -57,7 +57,7 @@ class Http2 final : public Protocol {
       throw std::bad_alloc();
     }
     const std::array<nghttp2_settings_entry, 2> settings = {
-        {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsOfOne},
+        {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kMaxConcurrentStreams},
          {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kSmallBodyBytes}}};
     (void)nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
     (void)nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindow);
@@ -65,7 +65,7 @@ class Http2 final : public Protocol {
 
   ~Http2() override {
     while (!streams_.empty()) {
-      Forget(streams_.begin()->first);
+      RemoveStream(streams_.begin()->first);
     }
     nghttp2_session_del(session_);
   }
@@ -80,7 +80,7 @@ class Http2 final : public Protocol {
   void ReceiveEnd() override { broken_ = true; }
   [[nodiscard]] bool wants_bytes() const override { return !broken_; }
 
-  void Produce(std::size_t enough, std::string* out) override {
+  void Produce(std::size_t target_bytes, std::string* out) override {
     if (broken_) {
       return;
     }
@@ -93,23 +93,24 @@ class Http2 final : public Protocol {
     }
     const std::uint8_t* frames = nullptr;
     ssize_t bytes = 0;
-    while (out->size() < enough && (bytes = nghttp2_session_mem_send(session_, &frames)) > 0) {
-      out->append(TextOf(frames, static_cast<std::size_t>(bytes)));
+    while (out->size() < target_bytes &&
+           (bytes = nghttp2_session_mem_send(session_, &frames)) > 0) {
+      out->append(BytesToView(frames, static_cast<std::size_t>(bytes)));
     }
     broken_ = bytes < 0;
   }
 
-  [[nodiscard]] bool over() const override {
+  [[nodiscard]] bool finished() const override {
     return broken_ ||
            (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
   }
 
-  void CheckTimes(Micros now) override {
+  void CheckTimeouts(Micros now) override {
     // An unfinished head blocks the whole connection.
-    if (head_since_ != 0 && now > head_since_ + client_->site->options.head_patience) {
+    if (head_started_at_ != 0 && now > head_started_at_ + client_->server->options.head_timeout) {
       (void)nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM);
       client_->wake();
-    } else if (client_->is_surplus) {
+    } else if (client_->is_over_limit) {
       Drain();
     }
     // A gRPC client closes a silent connection, and its ping may be queued behind a slow body. Go's
@@ -118,14 +119,14 @@ class Http2 final : public Protocol {
         bytes > 0) {
       (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, 0, bytes);
       if (now >= next_ping_) {
-        next_ping_ = now + kPingEvery;
+        next_ping_ = now + kHttp2PingInterval;
         (void)nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
       }
       client_->wake();
     }
     for (auto& [id, entry] : streams_) {
-      entry.stream->CheckBody(now);
-      if (entry.lingers_until != 0 && now > entry.lingers_until &&
+      entry.stream->CheckBodyTimeout(now);
+      if (entry.linger_deadline != 0 && now > entry.linger_deadline &&
           !std::exchange(entry.reset, true)) {
         (void)nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
         client_->wake();
@@ -133,19 +134,19 @@ class Http2 final : public Protocol {
     }
   }
 
-  void DropUnread(Micros since, std::size_t keep) override {
+  void DropUnreadReplies(Micros since, std::size_t keep_bytes) override {
     for (auto& [id, entry] : streams_) {
       // A stream with an open window is not stalled while the client is reading other streams.
-      if (entry.stream->IsUnreadSince(since) && client_->site->replies.used() > keep &&
+      if (entry.stream->IsUnreadSince(since) && client_->server->replies.used() > keep_bytes &&
           (progress_.at <= since ||
            nghttp2_session_get_stream_remote_window_size(session_, id) <= 0)) {
-        entry.stream->Break();
+        entry.stream->Cancel();
       }
     }
   }
 
   void Drain() override {
-    if (!std::exchange(drains_, true)) {
+    if (!std::exchange(draining_, true)) {
       (void)nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
                                   nghttp2_session_get_last_proc_stream_id(session_),
                                   NGHTTP2_NO_ERROR, nullptr, 0);
@@ -159,12 +160,12 @@ class Http2 final : public Protocol {
     std::shared_ptr<Stream> stream;
     bool changed = false;
     bool reset = false;
-    Micros lingers_until = 0;
+    Micros linger_deadline = 0;
   };
 
   /// Calls a member function from an nghttp2 callback, which must not throw.
   template <auto kMember, typename Result, typename... Arguments>
-  static Result Call(void* self, Arguments... arguments) {
+  static Result Invoke(void* self, Arguments... arguments) {
     try {
       return (static_cast<Http2*>(self)->*kMember)(arguments...);
     } catch (const std::exception&) {
@@ -172,28 +173,30 @@ class Http2 final : public Protocol {
     }
   }
   template <auto kMember>
-  static int OnAFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* self) {
-    return Call<kMember, int>(self, frame);
+  static int FrameCallback(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* self) {
+    return Invoke<kMember, int>(self, frame);
   }
 
   static void SetCallbacks(nghttp2_session_callbacks* callbacks) {
-    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, &OnAFrame<&Http2::OnBegin>);
-    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, &OnAFrame<&Http2::OnFrame>);
-    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, &OnAFrame<&Http2::OnSent>);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks,
+                                                            &FrameCallback<&Http2::OnBegin>);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks,
+                                                         &FrameCallback<&Http2::OnFrame>);
+    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, &FrameCallback<&Http2::OnSent>);
     nghttp2_session_callbacks_set_on_header_callback(
         callbacks, [](nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
                       std::uint8_t, void* self) {
-          return Call<&Http2::OnField, int>(self, frame, TextOf(name, name_size),
-                                            TextOf(value, value_size));
+          return Invoke<&Http2::OnField, int>(self, frame, BytesToView(name, name_size),
+                                              BytesToView(value, value_size));
         });
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
         callbacks,
         [](nghttp2_session*, std::uint8_t, Id id, const std::uint8_t* data, std::size_t size,
-           void* self) { return Call<&Http2::OnData, int>(self, id, TextOf(data, size)); });
+           void* self) { return Invoke<&Http2::OnData, int>(self, id, BytesToView(data, size)); });
     nghttp2_session_callbacks_set_on_stream_close_callback(
         callbacks, [](nghttp2_session*, Id id, std::uint32_t, void* self) {
-          return Call<&Http2::Forget, int>(self, id);
+          return Invoke<&Http2::RemoveStream, int>(self, id);
         });
   }
 
@@ -210,47 +213,47 @@ class Http2 final : public Protocol {
   }
 
   int OnBegin(const nghttp2_frame* frame) {
-    Site* const site = client_->site;
+    ServerContext* const server = client_->server;
     const Id id = frame->hd.stream_id;
-    head_since_ = Loop::now();
+    head_started_at_ = Loop::now();
     if (!IsRequest(frame)) {
       return 0;
     }
     // Each connection may have one stream, so that other clients can't shut out a health check.
-    if ((site->streams >= site->options.most_streams && !streams_.empty()) ||
-        streams_.size() >= site->options.most_streams / 4) {
-      head_since_ = 0;  // nghttp2 does not report the end of this head
+    if ((server->streams >= server->options.max_streams && !streams_.empty()) ||
+        streams_.size() >= server->options.max_streams / 4) {
+      head_started_at_ = 0;  // nghttp2 does not report the end of this head
       return nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
     }
-    auto stream = std::make_shared<Stream>(client_, 20, [this, id] { Change(id); });
+    auto stream = std::make_shared<Stream>(client_, 20, [this, id] { MarkChanged(id); });
     Entry& entry = streams_.emplace_hint(streams_.end(), id, Entry{std::move(stream)})->second;
-    ++site->streams;
+    ++server->streams;
     return nghttp2_session_set_stream_user_data(session_, id, &entry);
   }
 
   int OnField(const nghttp2_frame* frame, std::string_view name, std::string_view value) {
     if (Entry* const entry = Find(frame->hd.stream_id); entry != nullptr && IsRequest(frame)) {
-      entry->stream->TakeField(name, value);
+      entry->stream->ReceiveField(name, value);
     }
     return 0;
   }
 
   int OnData(Id id, std::string_view bytes) {
     if (Entry* const entry = Find(id)) {
-      entry->stream->TakeBody(bytes, false);
+      entry->stream->ReceiveBody(bytes, false);
     }
     return nghttp2_session_consume_connection(session_, bytes.size());
   }
 
   int OnFrame(const nghttp2_frame* frame) {
-    head_since_ = 0;
+    head_started_at_ = 0;
     const bool is_ack = (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0;
     if (frame->hd.type == NGHTTP2_PING && !is_ack) {
       return OnPing(frame->ping);
     }
     if (frame->hd.type == NGHTTP2_SETTINGS && is_ack) {  // the windows of open streams have shrunk
       for (const auto& [id, entry] : streams_) {
-        Change(id);
+        MarkChanged(id);
       }
     }
     Entry* const entry = Find(frame->hd.stream_id);
@@ -258,24 +261,24 @@ class Http2 final : public Protocol {
       return 0;
     }
     if (IsRequest(frame)) {
-      entry->stream->TakeHead(IsLast(frame));
+      entry->stream->ReceiveHead(IsLast(frame));
     } else if (IsLast(frame)) {
-      entry->stream->TakeBody({}, true);
+      entry->stream->ReceiveBody({}, true);
     } else if (frame->hd.type == NGHTTP2_DATA) {
-      Change(frame->hd.stream_id);
+      MarkChanged(frame->hd.stream_id);
     }
     return 0;
   }
 
   int OnPing(const nghttp2_ping& ping) {
     if (pings_.empty()) {
-      pong_timer_ = client_->site->loop->After(kPongWithin, [this] {
+      pong_timer_ = client_->server->loop->After(kMaxPingAckDelay, [this] {
         AnswerPings();
         client_->wake();
       });
     }
     std::ranges::copy(ping.opaque_data, pings_.emplace_back().begin());
-    return pings_.size() > kMostPings ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+    return pings_.size() > kMaxPendingPings ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
   }
 
   void AnswerPings() {
@@ -294,22 +297,22 @@ class Http2 final : public Protocol {
       return 0;
     }
     if (Entry* const entry = Find(id); entry != nullptr && !entry->stream->streamed()) {
-      entry->lingers_until = Loop::now() + kLingerTime;
-      OpenWindow(id, kMostDiscarded);
+      entry->linger_deadline = Loop::now() + kLingerTime;
+      OpenWindow(id, kMaxDiscardedBytes);
       return 0;
     }
     return nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
   }
 
-  int Forget(Id id) {
+  int RemoveStream(Id id) {
     if (const auto node = streams_.extract(id)) {
-      --client_->site->streams;
+      --client_->server->streams;
       node.mapped().stream->Detach();
     }
     return 0;
   }
 
-  void Change(Id id) {
+  void MarkChanged(Id id) {
     if (Entry* const entry = Find(id); entry != nullptr && !std::exchange(entry->changed, true)) {
       changed_.push_back(id);
       client_->wake();
@@ -330,9 +333,9 @@ class Http2 final : public Protocol {
       entry->reset = true;
       return;
     }
-    OpenWindow(id, entry->stream->room());
+    OpenWindow(id, entry->stream->receive_window());
     if (std::exchange(output.wants_continue, false) && !output.began) {
-      const nghttp2_nv status = FieldOf(":status", "100");
+      const nghttp2_nv status = MakeField(":status", "100");
       (void)nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, id, nullptr, &status, 1, nullptr);
     }
     if (!output.head) {
@@ -341,47 +344,47 @@ class Http2 final : public Protocol {
     }
     const Reply reply = *std::exchange(output.head, std::nullopt);
     const std::string status = std::to_string(reply.status);
-    fields_ = {FieldOf(":status", status), FieldOf("content-type", reply.type)};
+    fields_ = {MakeField(":status", status), MakeField("content-type", reply.type)};
     AddFields(reply.headers);
     const nghttp2_data_provider body{
         {},
-        [](nghttp2_session*, Id its_id, std::uint8_t* room, std::size_t size, std::uint32_t* flags,
-           nghttp2_data_source*, void* self) {
-          return Call<&Http2::FillData, ssize_t>(self, its_id, room, size, flags);
+        [](nghttp2_session*, Id stream_id, std::uint8_t* buffer, std::size_t size,
+           std::uint32_t* flags, nghttp2_data_source*, void* self) {
+          return Invoke<&Http2::FillData, ssize_t>(self, stream_id, buffer, size, flags);
         }};
-    const bool is_all = output.has_length && entry->stream->unsent().empty();
+    const bool is_complete = output.has_length && entry->stream->unsent().empty();
     (void)nghttp2_submit_response(session_, id, fields_.data(), fields_.size(),
-                                  is_all ? nullptr : &body);
+                                  is_complete ? nullptr : &body);
   }
 
-  void OpenWindow(Id id, std::size_t room) {
-    if (room == 0) {
+  void OpenWindow(Id id, std::size_t target_window) {
+    if (target_window == 0) {
       return;
     }
-    constexpr auto kWorthAFrame = static_cast<std::int32_t>(kSmallBodyBytes / 2);
+    constexpr auto kMinWindowIncrement = static_cast<std::int32_t>(kSmallBodyBytes / 2);
     const std::int32_t window =
         nghttp2_session_get_stream_effective_local_window_size(session_, id) -
         nghttp2_session_get_stream_effective_recv_data_length(session_, id);
-    const std::int32_t more = static_cast<std::int32_t>(room) - window;
-    if (more >= kWorthAFrame || (more > 0 && window < kWorthAFrame)) {
-      (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, id, more);
+    const std::int32_t increment = static_cast<std::int32_t>(target_window) - window;
+    if (increment >= kMinWindowIncrement || (increment > 0 && window < kMinWindowIncrement)) {
+      (void)nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, id, increment);
     }
   }
 
   void AddFields(const Headers& headers) {
     for (const auto& [name, value] : headers) {
-      fields_.push_back(FieldOf(name, value));
+      fields_.push_back(MakeField(name, value));
     }
   }
 
-  ssize_t FillData(Id id, std::uint8_t* room, std::size_t size, std::uint32_t* flags) {
+  ssize_t FillData(Id id, std::uint8_t* buffer, std::size_t size, std::uint32_t* flags) {
     Entry* const entry = Find(id);
     if (entry == nullptr || entry->stream->output().aborted) {
       return NGHTTP2_ERR_DEFERRED;  // until the reset
     }
     Stream& stream = *entry->stream;
-    const std::size_t bytes = stream.unsent().copy(reinterpret_cast<char*>(room), size);
-    stream.Sent(bytes);
+    const std::size_t bytes = stream.unsent().copy(reinterpret_cast<char*>(buffer), size);
+    stream.MarkSent(bytes);
     progress_.Add(bytes);
     if (!stream.output().ended || !stream.unsent().empty()) {
       return bytes == 0 ? ssize_t{NGHTTP2_ERR_DEFERRED} : static_cast<ssize_t>(bytes);
@@ -396,22 +399,24 @@ class Http2 final : public Protocol {
     return static_cast<ssize_t>(bytes);
   }
 
-  Client* const client_;
+  ClientContext* const client_;
   nghttp2_session* session_ = nullptr;
   std::map<Id, Entry> streams_;
   std::vector<Id> changed_;
   std::vector<nghttp2_nv> fields_;                  // reused to avoid allocations
   std::vector<std::array<std::uint8_t, 8>> pings_;  // not yet acknowledged
   Loop::Timer pong_timer_;
-  Micros next_ping_ = Loop::now() + kPingEvery;
+  Micros next_ping_ = Loop::now() + kHttp2PingInterval;
   Progress progress_;
-  Micros head_since_;  // also set during the preface; 0 if neither is in progress
-  bool drains_ = false;
+  Micros head_started_at_;  // also set during the preface; 0 if neither is in progress
+  bool draining_ = false;
   bool broken_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Protocol> NewHttp2(Client* client) { return std::make_unique<Http2>(client); }
+std::unique_ptr<Protocol> NewHttp2(ClientContext* client) {
+  return std::make_unique<Http2>(client);
+}
 
 }  // namespace cairn::net::http

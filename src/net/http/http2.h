@@ -9,6 +9,6 @@
 namespace cairn::net::http {
 
 /// `client` must outlive the returned protocol.
-[[nodiscard]] std::unique_ptr<Protocol> NewHttp2(Client* client);
+[[nodiscard]] std::unique_ptr<Protocol> NewHttp2(ClientContext* client);
 
 }  // namespace cairn::net::http

@@ -61,11 +61,11 @@ struct Loop::State {
     ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
     const auto work = asio::make_work_guard(context);
     while (!context.stopped()) {
-      RunJob([this] { Turn(); });
+      RunJob([this] { RunTurn(); });
     }
   }
 
-  void Turn() {
+  void RunTurn() {
     if (deferred.empty()) {
       context.run_one();
     } else {
@@ -111,7 +111,7 @@ void Loop::Post(Job job) {
   }
 }
 
-void Loop::Call(const Job& job) {
+void Loop::PostAndWait(const Job& job) {
   const auto task = std::make_shared<std::packaged_task<void()>>(job);
   std::future<void> done = task->get_future();
   Post([task] { (*task)(); });
@@ -137,11 +137,11 @@ void Loop::Stop() {
 }
 
 Loop::Timer Loop::After(Micros delay, Job job) {
-  constexpr Micros kLongest = Micros{365} * 24 * 3600 * kSecond;
+  constexpr Micros kMaxTimerDelay = Micros{365} * 24 * 3600 * kSecond;
   Timer handle;
   handle.state_ = std::make_shared<Timer::State>(&state_->context);
   handle.state_->job = std::move(job);
-  handle.state_->timer.expires_after(LoopClock::duration(std::min(delay, kLongest)));
+  handle.state_->timer.expires_after(LoopClock::duration(std::min(delay, kMaxTimerDelay)));
   // Asio also calls a cancelled timer's handler, without an error if the timer had already expired.
   handle.state_->timer.async_wait(
       [loop = state_.get(), weak = std::weak_ptr(handle.state_)](const boost::system::error_code&) {
@@ -156,13 +156,13 @@ void Loop::Defer(Job job) { state_->deferred.push_back(std::move(job)); }
 
 Micros Loop::now() { return system::MonotonicNow(); }
 
-struct Watcher::State {
+struct FdMonitor::State {
   const Loop::State* loop;
   asio::posix::stream_descriptor descriptor;
   std::array<Loop::Job, 3> jobs = {};
 };
 
-Watcher::Watcher(Loop* loop, int fd) : fd_(fd) {
+FdMonitor::FdMonitor(Loop* loop, int fd) : fd_(fd) {
   try {
     state_ = std::make_shared<State>(
         State{loop->state_.get(), asio::posix::stream_descriptor(loop->state_->context)});
@@ -173,16 +173,16 @@ Watcher::Watcher(Loop* loop, int fd) : fd_(fd) {
   }
 }
 
-Watcher::~Watcher() {
+FdMonitor::~FdMonitor() {
   boost::system::error_code ignored;
   (void)state_->descriptor.close(ignored);
   state_->jobs = {};
 }
 
-void Watcher::Wait(For what, Loop::Job job) {
+void FdMonitor::Wait(Event event, Loop::Job job) {
   using Base = asio::posix::descriptor_base;
   constexpr std::array kKinds = {Base::wait_read, Base::wait_write, Base::wait_error};
-  const auto index = static_cast<std::size_t>(what);
+  const auto index = static_cast<std::size_t>(event);
   if (state_->jobs.at(index)) {
     return;
   }

@@ -38,7 +38,7 @@ class Loop {
 
   // These two must not be called on the loop's thread.
   /// Posts the job and waits until it has run. Requires: the loop has not stopped.
-  void Call(const Job& job);
+  void PostAndWait(const Job& job);
   /// Joins the thread and drops the posted and deferred jobs. Stop the loop's servers first.
   /// Afterwards the caller may destroy the objects that the thread used, including timers.
   void Stop();
@@ -52,23 +52,23 @@ class Loop {
   [[nodiscard]] static Micros now();
 
  private:
-  friend class Watcher;
+  friend class FdMonitor;
   struct State;
   std::unique_ptr<State> state_;
 };
 
 /// Owns a non-blocking descriptor, and runs a job on the loop's thread when it becomes ready.
-class Watcher {
+class FdMonitor {
  public:
-  enum class For { kRead, kWrite, kError };
+  enum class Event { kRead, kWrite, kError };
 
-  Watcher(Loop* loop, int fd);
-  ~Watcher();
-  Watcher(const Watcher&) = delete;
-  Watcher& operator=(const Watcher&) = delete;
+  FdMonitor(Loop* loop, int fd);
+  ~FdMonitor();
+  FdMonitor(const FdMonitor&) = delete;
+  FdMonitor& operator=(const FdMonitor&) = delete;
 
   /// Runs the job once on `event`, unless destroyed first. No effect if a job awaits that event.
-  void Wait(For what, Loop::Job job);
+  void Wait(Event event, Loop::Job job);
   [[nodiscard]] int fd() const { return fd_; }
 
  private:

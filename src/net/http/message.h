@@ -16,9 +16,9 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 
 /// A client whose certificate the server has verified.
 struct Peer {
-  std::string name = {};    ///< The certificate's first common name: arbitrary bytes.
-  std::size_t names = 0;    ///< The number of common names.
-  std::string remote = {};  ///< The client's IP address.
+  std::string name = {};       ///< The certificate's first common name: arbitrary bytes.
+  std::size_t name_count = 0;  ///< The number of common names.
+  std::string remote = {};     ///< The client's IP address.
 };
 
 struct Request {

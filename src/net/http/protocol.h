@@ -12,7 +12,7 @@ namespace cairn::net::http {
 
 /// Limits on the time and bytes for which the server discards input after its last reply.
 inline constexpr Micros kLingerTime = 2 * kSecond;
-inline constexpr std::size_t kMostDiscarded = std::size_t{16} << 20;
+inline constexpr std::size_t kMaxDiscardedBytes = std::size_t{16} << 20;
 
 class Protocol {
  public:
@@ -26,18 +26,18 @@ class Protocol {
   virtual void ReceiveEnd() = 0;
   [[nodiscard]] virtual bool wants_bytes() const = 0;
   /// Appends output until none is left or `out` holds about `target_bytes`.
-  virtual void Produce(std::size_t enough, std::string* out) = 0;
+  virtual void Produce(std::size_t target_bytes, std::string* out) = 0;
   /// Returns whether the connection should close once the produced bytes are sent.
-  [[nodiscard]] virtual bool over() const = 0;
+  [[nodiscard]] virtual bool finished() const = 0;
   /// Ends the requests, or the connection, whose input is overdue.
-  virtual void CheckTimes(Micros now) = 0;
+  virtual void CheckTimeouts(Micros now) = 0;
   /// Aborts the replies that the client has not read since `since`, for as long as the replies of
   /// all connections use more than `keep_bytes`.
-  virtual void DropUnread(Micros since, std::size_t keep) = 0;
+  virtual void DropUnreadReplies(Micros since, std::size_t keep_bytes) = 0;
   /// Accepts no new request, and finishes once the open requests have ended.
   virtual void Drain() = 0;
   /// Like Drain, but a request that is already in flight is either served or safe to retry.
-  virtual void Dismiss() { Drain(); }
+  virtual void AnnounceClose() { Drain(); }
 };
 
 }  // namespace cairn::net::http

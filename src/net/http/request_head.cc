@@ -9,29 +9,29 @@
 namespace cairn::net::http {
 namespace {
 
-constexpr std::size_t kMostFields = 100;
-constexpr std::size_t kUsualFields = 8;
+constexpr std::size_t kMaxHeaderFields = 100;
+constexpr std::size_t kTypicalHeaderFields = 8;
 
 bool IsPrintable(char c) { return static_cast<unsigned char>(c) > 0x20 && c != 0x7F; }
 
 // RFC 9110, section 5.6.2.
 bool IsToken(std::string_view text) {
-  constexpr std::string_view kOthers = "-!#$%&'*+.^_`|~";
+  constexpr std::string_view kTokenSymbols = "-!#$%&'*+.^_`|~";
   return !text.empty() && std::ranges::all_of(text, [&](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           kOthers.find(c) != std::string_view::npos;
+           kTokenSymbols.find(c) != std::string_view::npos;
   });
 }
 
 /// Removes the lower-case `prefix` from `text`, ignoring case. Returns whether it was present.
-bool Strip(std::string_view prefix, std::string_view* text) {
+bool StripPrefix(std::string_view prefix, std::string_view* text) {
   const bool found = text::Lower(text->substr(0, prefix.size())) == prefix;
   text->remove_prefix(found ? prefix.size() : 0);
   return found;
 }
 
 // Returns nullopt if a % is not followed by two hexadecimal digits. In a query, + is a space.
-std::optional<std::string> Decode(std::string_view text, bool in_query) {
+std::optional<std::string> PercentDecode(std::string_view text, bool in_query) {
   std::string decoded;
   decoded.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -58,9 +58,9 @@ std::size_t CountParameters(std::string_view target) {
 }
 
 // Returns false if the target has an invalid percent escape.
-bool ReadPathAndQuery(std::string_view target, Request* request) {
+bool ParsePathAndQuery(std::string_view target, Request* request) {
   const std::size_t end = std::min(target.find('?'), target.size());
-  std::optional<std::string> path = Decode(end == 0 ? "/" : target.substr(0, end), false);
+  std::optional<std::string> path = PercentDecode(end == 0 ? "/" : target.substr(0, end), false);
   if (!path) {
     return false;
   }
@@ -69,8 +69,8 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
   while (!target.empty()) {
     const std::string_view pair = target.substr(0, target.find('&'));
     const std::size_t equals = std::min(pair.find('='), pair.size());
-    const auto name = Decode(pair.substr(0, equals), true);
-    const auto value = Decode(pair.substr(std::min(equals + 1, pair.size())), true);
+    const auto name = PercentDecode(pair.substr(0, equals), true);
+    const auto value = PercentDecode(pair.substr(std::min(equals + 1, pair.size())), true);
     if (!name || !value) {
       return false;
     }
@@ -86,18 +86,18 @@ bool ReadPathAndQuery(std::string_view target, Request* request) {
 }  // namespace
 
 void RequestHead::Refuse(int status, const char* text) {
-  if (refusal == 0) {
-    refusal = status;
-    why = text;
+  if (refusal_status == 0) {
+    refusal_status = status;
+    refusal_reason = text;
   }
 }
 
 void RequestHead::Add(std::string_view name, std::string_view value) {
   const bool is_pseudo = name.starts_with(':');
-  if (bytes + name.size() + value.size() > kMostHeadBytes) {
+  if (bytes + name.size() + value.size() > kMaxRequestHeadBytes) {
     return Refuse(431, kHeadTooLarge);
   }
-  if ((!is_pseudo && !IsToken(name)) || request.headers.size() == kMostFields) {
+  if ((!is_pseudo && !IsToken(name)) || request.headers.size() == kMaxHeaderFields) {
     return Refuse(400, "a header has another form than `Name: value`, or there are too many");
   }
   if (!std::ranges::all_of(value, [](char c) { return IsPrintable(c) || c == ' ' || c == '\t'; })) {
@@ -109,7 +109,7 @@ void RequestHead::Add(std::string_view name, std::string_view value) {
   }
   std::string lower = text::Lower(name);
   AddField(lower, value);
-  request.headers.reserve(kUsualFields);
+  request.headers.reserve(kTypicalHeaderFields);
   request.headers.emplace_back(std::move(lower), value);
 }
 
@@ -138,7 +138,7 @@ void RequestHead::AddField(const std::string& name, std::string_view value) {
   } else if (key == "origin" && request.Header(key)) {
     Refuse(400, "a request has one Origin at most");
   } else if (key == "authorization") {
-    (void)Strip("bearer ", &value);  // etcd's clients omit the scheme
+    (void)StripPrefix("bearer ", &value);  // etcd's clients omit the scheme
     request.token = value.substr(std::min(value.find_first_not_of(' '), value.size()));
   } else if (key == "transfer-encoding") {
     if (request.version != 11) {
@@ -157,7 +157,7 @@ void RequestHead::AddField(const std::string& name, std::string_view value) {
     std::size_t number = 0;
     const char* const end = value.data() + value.size();
     const auto [at, error] = std::from_chars(value.data(), end, number);
-    if (std::exchange(length, number) || at != end || error != std::errc()) {
+    if (std::exchange(content_length, number) || at != end || error != std::errc()) {
       Refuse(400, "a request has one Content-Length, a number");
     }
   }
@@ -170,31 +170,31 @@ void RequestHead::Finish() {
   if (request.version != 10 && !has_authority_ && !request.Header("host")) {
     Refuse(400, "a request has one Host header");
   }
-  ReadTarget();
+  ParseTarget();
   // A parameter costs far more memory than its bytes.
   bytes += request.headers.capacity() * sizeof(Headers::value_type) +
            request.parameters.size() * 2 * sizeof(Headers::value_type);
 }
 
 // RFC 9112, section 3.2.
-void RequestHead::ReadTarget() {
+void RequestHead::ParseTarget() {
   const std::string whole = std::move(target_);
   std::string_view target = whole;
   const bool is_absolute = request.version != 20 && !target.starts_with('/') &&
-                           (Strip("http://", &target) || Strip("https://", &target));
+                           (StripPrefix("http://", &target) || StripPrefix("https://", &target));
   if (is_absolute) {
     request.host = target.substr(0, target.find_first_of("/?"));
     target.remove_prefix(request.host.size());
   }
-  const bool has_form =
+  const bool is_well_formed =
       is_absolute ? !request.host.empty()
                   : target.starts_with('/') || (target == "*" && request.method == "OPTIONS");
-  if (!has_form || !std::ranges::all_of(whole, IsPrintable)) {
+  if (!is_well_formed || !std::ranges::all_of(whole, IsPrintable)) {
     Refuse(400, "a request names a path that begins with /");
-  } else if (request.version == 20 && CountParameters(target) > kMostFields) {
+  } else if (request.version == 20 && CountParameters(target) > kMaxHeaderFields) {
     // Header compression can repeat a long target for one byte, whereas HTTP/1.x must resend it.
     Refuse(400, "over HTTP/2 a query has 100 parameters at most");
-  } else if (!ReadPathAndQuery(target, &request)) {
+  } else if (!ParsePathAndQuery(target, &request)) {
     Refuse(400, "a % in a path is followed by two hexadecimal digits: write %25");
   }
 }

@@ -11,7 +11,7 @@
 
 namespace cairn::net::http {
 
-inline constexpr std::size_t kMostHeadBytes = 16 * 1024;
+inline constexpr std::size_t kMaxRequestHeadBytes = 16 * 1024;
 inline constexpr char kHeadTooLarge[] = "the head of a request has 16 KiB at most";
 
 class RequestHead {
@@ -24,16 +24,16 @@ class RequestHead {
   void Refuse(int status, const char* text);
 
   Request request;
-  int refusal = 0;  ///< An HTTP status; 0 if the request is not refused.
-  const char* why = "";
+  int refusal_status = 0;  ///< An HTTP status; 0 if the request is not refused.
+  const char* refusal_reason = "";
   std::size_t bytes = 0;
-  std::optional<std::size_t> length;  ///< Empty if the client stated none.
-  bool wants_continue = false;        ///< The client sent `Expect: 100-continue`.
+  std::optional<std::size_t> content_length;  ///< Empty if the client stated none.
+  bool wants_continue = false;                ///< The client sent `Expect: 100-continue`.
 
  private:
   void AddPseudoField(std::string_view name, std::string_view value);
   void AddField(const std::string& name, std::string_view value);
-  void ReadTarget();
+  void ParseTarget();
 
   std::string target_;
   bool has_authority_ = false;

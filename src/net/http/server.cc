@@ -20,37 +20,37 @@
 namespace cairn::net::http {
 namespace {
 
-constexpr Micros kListenAgain = 5 * kSecond;
+constexpr Micros kListenRetryInterval = 5 * kSecond;
 // Applies while the process is out of descriptors. Connections wait in the kernel's queue.
-constexpr Micros kAcceptAgain = 100'000;
-constexpr int kAcceptsATurn = 16;
+constexpr Micros kAcceptRetryInterval = 100'000;
+constexpr int kMaxAcceptsPerTurn = 16;
 // Connections over the limit are kept briefly, so that they can get a 503 or GOAWAY.
-constexpr std::size_t kMostSurplus = 8;
+constexpr std::size_t kMaxOverLimitConnections = 8;
 // The time that a stopping server allows for open exchanges and GOAWAY.
-constexpr Micros kStopTime = 250'000;
+constexpr Micros kDrainTimeout = 250'000;
 // Shortens the timeout of an unread reply while other connections wait for its memory.
-constexpr Micros kHasteUnderPressure = 15;
+constexpr Micros kPressureTimeoutDivisor = 15;
 
 }  // namespace
 
 class Server::Listener {
  public:
-  Listener(Loop* loop, ServerOptions options) : site_(loop, std::move(options)) {
-    shared_.flushed = [this] { Shed(); };
-    shared_.closed = [this](Connection* connection) { Forget(connection); };
-    shared_.identity = site_.options.tls;
-    shared_.warn = [this](const std::string& line) { refusals_.Warn(line); };
+  Listener(Loop* loop, ServerOptions options) : context_(loop, std::move(options)) {
+    shared_.on_flushed = [this] { ShedReplies(); };
+    shared_.on_closed = [this](Connection* connection) { RemoveConnection(connection); };
+    shared_.identity = context_.options.tls;
+    shared_.warn = [this](const std::string& line) { warn_limiter_.Warn(line); };
   }
 
   void Listen(bool is_first) {
     const Result<int> fd = ListenAt(options().host, options().port, options().setting);
-    const std::string why =
+    const std::string reason =
         fd.ok() ? ""
                 : "no " + options().service + " for now: " + fd.status().message() +
                       ". Everything else works, and the port is tried again until it is free";
     {
       const std::lock_guard lock(mutex_);
-      outage_ = why;
+      listen_error_ = reason;
     }
     if (fd.ok()) {
       socket_.emplace(loop(), fd.value());
@@ -58,9 +58,9 @@ class Server::Listener {
       return AwaitClients();
     }
     if (is_first && options().warn) {
-      options().warn(why);
+      options().warn(reason);
     }
-    retry_ = loop()->After(kListenAgain, [this] { Listen(false); });
+    timer_ = loop()->After(kListenRetryInterval, [this] { Listen(false); });
   }
 
   void Start() {
@@ -73,7 +73,7 @@ class Server::Listener {
   }
 
   void Drain() {
-    if (drains_until_ != 0) {
+    if (drain_deadline_ != 0) {
       return;
     }
     if (started_ && socket_) {
@@ -81,31 +81,35 @@ class Server::Listener {
     }
     listening = false;
     socket_.reset();
-    retry_.Cancel();
-    drains_until_ = Loop::now() + kStopTime;
-    ForEach([](Connection& connection) { connection.Dismiss(); });
+    timer_.Cancel();
+    drain_deadline_ = Loop::now() + kDrainTimeout;
+    ForEach([](Connection& connection) { connection.AnnounceClose(); });
   }
 
   /// Calls `done` when nothing on the loop refers to this object any more.
   void Stop(Loop::Job done) {
     Drain();
-    stopped_ = std::move(done);
+    on_stopped_ = std::move(done);
     ForEach([](Connection& connection) { connection.Drain(); });
-    const Micros until = drains_until_;
-    retry_ = loop()->After(open_.empty() ? 0 : until - std::min(until, Loop::now()),
+    const Micros deadline = drain_deadline_;
+    timer_ = loop()->After(connections_.empty() ? 0 : deadline - std::min(deadline, Loop::now()),
                            [this] { Finish(); });
   }
 
-  [[nodiscard]] bool draining() const { return count_ > 0 && Loop::now() < drains_until_; }
-
-  [[nodiscard]] std::string outage() {
-    const std::lock_guard lock(mutex_);
-    return outage_;
+  [[nodiscard]] bool draining() const {
+    return connection_count_ > 0 && Loop::now() < drain_deadline_;
   }
 
-  [[nodiscard]] Loop* loop() const { return site_.loop; }
-  [[nodiscard]] const ServerOptions& options() const { return site_.options; }
-  [[nodiscard]] Traffic traffic() const { return {shared_.received, shared_.sent, count_}; }
+  [[nodiscard]] std::string listen_error() {
+    const std::lock_guard lock(mutex_);
+    return listen_error_;
+  }
+
+  [[nodiscard]] Loop* loop() const { return context_.loop; }
+  [[nodiscard]] const ServerOptions& options() const { return context_.options; }
+  [[nodiscard]] Traffic traffic() const {
+    return {shared_.received, shared_.sent, connection_count_};
+  }
 
   std::atomic<bool> listening = false;
   std::atomic<std::uint64_t> refused = 0;
@@ -114,26 +118,28 @@ class Server::Listener {
  private:
   void AwaitClients() {
     if (started_ && socket_) {
-      socket_->Wait(Watcher::For::kRead, [this] { Accept(); });
+      socket_->Wait(FdMonitor::Event::kRead, [this] { Accept(); });
     }
   }
 
   void Accept() {
-    retry_ = loop()->After(kAcceptAgain, [this] { AwaitClients(); });  // also if Admit throws
-    for (int i = 0; i < kAcceptsATurn; ++i) {
+    timer_ =
+        loop()->After(kAcceptRetryInterval, [this] { AwaitClients(); });  // also if Admit throws
+    for (int i = 0; i < kMaxAcceptsPerTurn; ++i) {
       const int fd = ::accept4(socket_->fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (fd >= 0) {
         Admit(fd);
         continue;
       }
       // Only the first attempt is certain to have a waiting client.
-      const bool lacks = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
-      if (lacks && i == 0 && !MakeRoom()) {
+      const bool out_of_resources =
+          errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
+      if (out_of_resources && i == 0 && !EvictIdleConnection()) {
         return;
       }
       break;
     }
-    retry_.Cancel();
+    timer_.Cancel();
     AwaitClients();
   }
 
@@ -143,31 +149,33 @@ class Server::Listener {
       ::close(fd);  // never falls back to plaintext
       return;
     }
-    const bool is_surplus = open_.size() - surplus_ >= options().most_connections && !MakeRoom();
-    refused += is_surplus ? 1 : 0;
-    if (is_surplus && surplus_ == kMostSurplus) {
+    const bool is_over_limit =
+        connections_.size() - over_limit_count_ >= options().max_connections &&
+        !EvictIdleConnection();
+    refused += is_over_limit ? 1 : 0;
+    if (is_over_limit && over_limit_count_ == kMaxOverLimitConnections) {
       ::close(fd);
       return;
     }
     TuneConnection(fd);
-    QueueLittle(fd);
+    LimitKernelSendQueue(fd);
     const auto connection =
-        std::make_shared<Connection>(&site_, &shared_, fd, identity, is_surplus);
-    open_.emplace(connection.get(), connection);
-    surplus_ += is_surplus ? 1 : 0;
-    count_ = open_.size();
+        std::make_shared<Connection>(&context_, &shared_, fd, identity, is_over_limit);
+    connections_.emplace(connection.get(), connection);
+    over_limit_count_ += is_over_limit ? 1 : 0;
+    connection_count_ = connections_.size();
     connection->Wake();
-    if (open_.size() == 1) {
-      SweepLater();
+    if (connections_.size() == 1) {
+      ScheduleSweep();
     }
   }
 
   /// Closes the connection that has been idle longest. Returns false if none is idle.
-  bool MakeRoom() {
+  bool EvictIdleConnection() {
     Connection* oldest = nullptr;
-    for (const auto& [connection, owner] : open_) {
-      const Client& client = connection->client();
-      if (client.working == 0 && !client.is_surplus &&
+    for (const auto& [connection, owner] : connections_) {
+      const ClientContext& client = connection->client();
+      if (client.active_streams == 0 && !client.is_over_limit &&
           (oldest == nullptr || client.idle_since < oldest->client().idle_since)) {
         oldest = connection;
       }
@@ -178,37 +186,37 @@ class Server::Listener {
     return oldest != nullptr;
   }
 
-  void Forget(Connection* connection) {
-    surplus_ -= connection->client().is_surplus ? 1 : 0;
-    open_.erase(connection);
-    count_ = open_.size();
-    if (open_.empty() && stopped_) {
-      retry_ = loop()->After(0, [this] { Finish(); });
+  void RemoveConnection(Connection* connection) {
+    over_limit_count_ -= connection->client().is_over_limit ? 1 : 0;
+    connections_.erase(connection);
+    connection_count_ = connections_.size();
+    if (connections_.empty() && on_stopped_) {
+      timer_ = loop()->After(0, [this] { Finish(); });
     }
   }
 
   void Finish() {
-    Loop::Job done = std::exchange(stopped_, nullptr);
+    Loop::Job done = std::exchange(on_stopped_, nullptr);
     CloseConnections();
-    sweep_.Cancel();
-    retry_.Cancel();
+    sweep_timer_.Cancel();
+    timer_.Cancel();
     loop()->Defer(std::move(done));  // after the handlers' OnCancel callbacks
   }
 
   /// The action may close its connection.
   void ForEach(const std::function<void(Connection&)>& action) {
-    for (auto next = open_.begin(); next != open_.end();) {
+    for (auto next = connections_.begin(); next != connections_.end();) {
       const std::shared_ptr<Connection> connection = (next++)->second;
       action(*connection);
     }
   }
 
   /// One timer enforces the time limits of all connections and streams.
-  void SweepLater() {
-    const Micros shortest = std::min(options().head_patience, options().patience);
-    sweep_ = loop()->After(std::min(kSecond, shortest / 4), [this] {
-      if (!open_.empty()) {
-        SweepLater();
+  void ScheduleSweep() {
+    const Micros shortest = std::min(options().head_timeout, options().idle_timeout);
+    sweep_timer_ = loop()->After(std::min(kSecond, shortest / 4), [this] {
+      if (!connections_.empty()) {
+        ScheduleSweep();
         Sweep();
       }
     });
@@ -218,53 +226,54 @@ class Server::Listener {
     const Micros now = Loop::now();
     const auto ago = [now](Micros time) { return now - std::min(now, time); };
     ForEach([&](Connection& connection) {
-      connection.CheckTimes(now);
-      connection.DropUnread(ago(options().patience), 0, true);
-      if (connection.client().replies.is_in_the_way()) {
-        connection.DropUnread(ago(options().patience / kHasteUnderPressure), 0, false);
+      connection.CheckTimeouts(now);
+      connection.DropUnreadReplies(ago(options().idle_timeout), 0, true);
+      if (connection.client().replies.blocks_others()) {
+        connection.DropUnreadReplies(ago(options().idle_timeout / kPressureTimeoutDivisor), 0,
+                                     false);
       }
     });
   }
 
   /// Keeps unread replies within their memory limit, by aborting the longest unread first.
-  void Shed() {
-    const std::size_t most = options().most_reply_bytes;
-    if (site_.replies.used() <= most || std::exchange(sheds_, true)) {
+  void ShedReplies() {
+    const std::size_t limit = options().max_reply_bytes;
+    if (context_.replies.used() <= limit || std::exchange(shed_scheduled_, true)) {
       return;
     }
-    loop()->Defer([this, most] {  // after the other connections have written what they can
-      sheds_ = false;
+    loop()->Defer([this, limit] {  // after the other connections have written what they can
+      shed_scheduled_ = false;
       const Micros now = Loop::now();
       for (const Micros age : {kSecond, kSecond / 10, kSecond / 100, Micros{0}}) {
-        if (site_.replies.used() > most) {
+        if (context_.replies.used() > limit) {
           ForEach([&](Connection& connection) {
-            connection.DropUnread(now - std::min(now, age), most - most / 8, true);
+            connection.DropUnreadReplies(now - std::min(now, age), limit - limit / 8, true);
           });
         }
       }
     });
   }
 
-  Site site_;
-  WarnLimiter refusals_{site_.options.warn};
-  Connection::Shared shared_;
+  ServerContext context_;
+  WarnLimiter warn_limiter_{context_.options.warn};
+  Connection::SharedState shared_;
   std::mutex mutex_;  // guards listen_error_
-  std::string outage_;
-  std::optional<Watcher> socket_;
-  std::map<Connection*, std::shared_ptr<Connection>> open_;
-  std::atomic<std::size_t> count_ = 0;
-  std::size_t surplus_ = 0;
-  std::atomic<Micros> drains_until_ = 0;
+  std::string listen_error_;
+  std::optional<FdMonitor> socket_;
+  std::map<Connection*, std::shared_ptr<Connection>> connections_;
+  std::atomic<std::size_t> connection_count_ = 0;
+  std::size_t over_limit_count_ = 0;
+  std::atomic<Micros> drain_deadline_ = 0;
   bool started_ = false;
-  bool sheds_ = false;
-  Loop::Job stopped_;
-  Loop::Timer retry_;  // retries listen or accept, or finishes Stop
-  Loop::Timer sweep_;
+  bool shed_scheduled_ = false;
+  Loop::Job on_stopped_;
+  Loop::Timer timer_;  // retries listen or accept, or finishes Stop
+  Loop::Timer sweep_timer_;
 };
 
 Server::Server(Loop* loop, ServerOptions options)
     : listener_(std::make_unique<Listener>(loop, std::move(options))) {
-  loop->Call([this] { listener_->Listen(true); });
+  loop->PostAndWait([this] { listener_->Listen(true); });
   if (!listener_->options().waits_for_start) {
     Start();
   }
@@ -273,15 +282,15 @@ Server::Server(Loop* loop, ServerOptions options)
 Server::~Server() { Stop(); }
 
 void Server::Start() {
-  listener_->loop()->Call([this] { listener_->Start(); });
+  listener_->loop()->PostAndWait([this] { listener_->Start(); });
 }
 
 void Server::CloseConnections() {
-  listener_->loop()->Call([this] { listener_->CloseConnections(); });
+  listener_->loop()->PostAndWait([this] { listener_->CloseConnections(); });
 }
 
 void Server::Drain() {
-  listener_->loop()->Call([this] { listener_->Drain(); });
+  listener_->loop()->PostAndWait([this] { listener_->Drain(); });
 }
 
 void Server::Stop() {
@@ -294,7 +303,7 @@ void Server::Stop() {
   });
 }
 
-std::string Server::outage() const { return listener_->outage(); }
+std::string Server::listen_error() const { return listener_->listen_error(); }
 bool Server::listening() const { return listener_->listening; }
 bool Server::draining() const { return listener_->draining(); }
 Traffic Server::traffic() const { return listener_->traffic(); }

@@ -38,7 +38,7 @@ class Server {
   // These are thread-safe.
   [[nodiscard]] bool listening() const;
   /// Returns why the port could not be opened yet, or "".
-  [[nodiscard]] std::string outage() const;
+  [[nodiscard]] std::string listen_error() const;
   /// Returns whether connections are still open within the 250 ms after Drain.
   [[nodiscard]] bool draining() const;
   [[nodiscard]] Traffic traffic() const;

@@ -10,7 +10,7 @@ namespace cairn::net::http {
 namespace {
 
 // A stream is writable while fewer bytes than this are unsent.
-constexpr std::size_t kRoomBytes = 64 * 1024;
+constexpr std::size_t kWritableThresholdBytes = 64 * 1024;
 constexpr char kBodyTooLarge[] = "a value has 1,552 KiB at most; nothing was read or changed";
 
 /// RFC 9110, section 5.6.7. The names are English, because cairn never sets LC_TIME.
@@ -24,47 +24,47 @@ std::string DateNow() {
 
 }  // namespace
 
-Site::Site(Loop* its_loop, ServerOptions its_options)
-    : loop(its_loop),
-      options(std::move(its_options)),
-      small_requests(loop, options.most_request_bytes / 2),
-      large_requests(loop, options.most_request_bytes / 2),
-      replies(loop, options.most_reply_bytes / 2) {}
+ServerContext::ServerContext(Loop* event_loop, ServerOptions server_options)
+    : loop(event_loop),
+      options(std::move(server_options)),
+      small_requests(loop, options.max_request_bytes / 2),
+      large_requests(loop, options.max_request_bytes / 2),
+      replies(loop, options.max_reply_bytes / 2) {}
 
-Client::Client(Site* its_site, std::function<void()> its_wake)
-    : site(its_site),
-      wake(std::move(its_wake)),
-      small_requests{&site->small_requests},
-      large_requests{&site->large_requests},
-      replies{&site->replies},
+ClientContext::ClientContext(ServerContext* server_context, std::function<void()> wake_callback)
+    : server(server_context),
+      wake(std::move(wake_callback)),
+      small_requests{&server->small_requests},
+      large_requests{&server->large_requests},
+      replies{&server->replies},
       idle_since(Loop::now()) {}
 
 void Progress::Add(std::size_t more) {
-  constexpr std::size_t kFairBytes = 16 * 1024;
+  constexpr std::size_t kMinProgressBytes = 16 * 1024;
   bytes += more;
-  if (bytes >= kFairBytes) {
+  if (bytes >= kMinProgressBytes) {
     *this = {.at = Loop::now()};
   }
 }
 
-Stream::Stream(Client* client, int version, std::function<void()> changed)
+Stream::Stream(ClientContext* client, int version, std::function<void()> on_change)
     : client_(client),
-      changed_(std::move(changed)),
-      small_(&client->small_requests),
-      large_(&client->large_requests),
-      unread_(&client->replies),
-      reserved_(&client->replies) {
+      on_change_(std::move(on_change)),
+      small_claim_(&client->small_requests),
+      large_claim_(&client->large_requests),
+      unsent_claim_(&client->replies),
+      reserved_claim_(&client->replies) {
   head_.request.version = version;
   head_.request.connection = client;
 }
 
 template <typename Code>
-void Stream::Guard(const Code& code) {
+void Stream::RunHandler(const Code& code) {
   try {
     code();
   } catch (const std::exception& error) {
     if (open() && output_.began) {
-      Break();
+      Cancel();
     } else if (open()) {
       Close(true);
       Send({.status = 500, .type = "text/plain", .body = error.what()});
@@ -72,172 +72,176 @@ void Stream::Guard(const Code& code) {
   }
 }
 
-void Stream::TakeField(std::string_view name, std::string_view value) {
-  constexpr std::size_t kUsualHeadBytes = 1024;
-  if (head_.bytes + value.size() > kUsualHeadBytes && client_->small_requests.full()) {
-    return head_.Refuse(503, kNoRoom);
+void Stream::ReceiveField(std::string_view name, std::string_view value) {
+  constexpr std::size_t kTypicalHeadBytes = 1024;
+  if (head_.bytes + value.size() > kTypicalHeadBytes && client_->small_requests.full()) {
+    return head_.Refuse(503, kOverloadedMessage);
   }
   head_.Add(name, value);
-  small_.Set(head_.bytes);
+  small_claim_.Set(head_.bytes);
 }
 
-void Stream::TakeHead(bool last) {
-  const ServerOptions& options = client_->site->options;
-  if (client_->is_surplus) {
+void Stream::ReceiveHead(bool last) {
+  const ServerOptions& options = client_->server->options;
+  if (client_->is_over_limit) {
     head_.Refuse(503, "too many connections: try again in a moment");
   }
   head_.Finish();
   head_.request.peer = client_->peer;
   head_.request.denial = client_->denial;
-  input_.streamed = request().version == 20 && options.streams && options.streams(request());
-  input_.awaited_since = Loop::now();
-  if (!input_.streamed && head_.length > options.most_body_bytes) {
+  input_.streamed =
+      request().version == 20 && options.is_streamed && options.is_streamed(request());
+  input_.waiting_since = Loop::now();
+  if (!input_.streamed && head_.content_length > options.max_body_bytes) {
     head_.Refuse(413, kBodyTooLarge);
   }
-  if (head_.refusal != 0) {
-    return Refuse(head_.refusal, head_.why);
+  if (head_.refusal_status != 0) {
+    return Refuse(head_.refusal_status, head_.refusal_reason);
   }
-  if (!Account()) {
+  if (!ChargeMemory()) {
     return;
   }
   if (head_.wants_continue && !last) {
     output_.wants_continue = true;
-    changed_();
+    on_change_();
   }
   if (input_.streamed) {
     Serve();
   }
   if (last) {
-    TakeBody({}, true);
+    ReceiveBody({}, true);
   }
 }
 
-void Stream::Announce(std::uint64_t bytes) {
-  if (open() && bytes > client_->site->options.most_body_bytes - input_.received) {
+void Stream::ExpectBodyBytes(std::uint64_t bytes) {
+  if (open() && bytes > client_->server->options.max_body_bytes - input_.received) {
     Refuse(413, kBodyTooLarge);
   }
 }
 
-void Stream::TakeBody(std::string_view piece, bool last) {
+void Stream::ReceiveBody(std::string_view chunk, bool last) {
   if (!open() || input_.complete) {
     return;
   }
-  if (input_.streamed && input_.held == 0) {
-    input_.awaited_since = Loop::now();
+  if (input_.streamed && input_.unreleased == 0) {
+    input_.waiting_since = Loop::now();
   }
-  input_.received += piece.size();
-  input_.held += piece.size();
-  input_.progress.Add(piece.size());
+  input_.received += chunk.size();
+  input_.unreleased += chunk.size();
+  input_.progress.Add(chunk.size());
   input_.complete = last;
-  if (!input_.streamed && input_.received > client_->site->options.most_body_bytes) {
+  if (!input_.streamed && input_.received > client_->server->options.max_body_bytes) {
     return Refuse(413, kBodyTooLarge);
   }
-  if (head_.length && (last ? input_.received != head_.length : input_.received > head_.length)) {
+  if (head_.content_length &&
+      (last ? input_.received != head_.content_length : input_.received > head_.content_length)) {
     return Refuse(400, "the body does not have the length that Content-Length states");
   }
-  if (!Account()) {
+  if (!ChargeMemory()) {
     return;
   }
   if (!input_.streamed) {
-    head_.request.body += piece;
+    head_.request.body += chunk;
     if (last) {
       Serve();
     }
-  } else if (auto take = std::exchange(callbacks_.take, nullptr)) {
-    Guard([&] { take(piece, last); });  // may close the exchange and drop the callbacks
-    if (open() && !last && !callbacks_.take) {
-      callbacks_.take = std::move(take);
+  } else if (auto callback = std::exchange(callbacks_.on_body, nullptr)) {
+    RunHandler([&] { callback(chunk, last); });  // may close the exchange and drop the callbacks
+    if (open() && !last && !callbacks_.on_body) {
+      callbacks_.on_body = std::move(callback);
     }
   }
 }
 
-bool Stream::Account() {
-  const std::size_t most = client_->site->options.most_body_bytes;
-  const std::size_t expected = input_.streamed ? input_.held : head_.length.value_or(input_.held);
+bool Stream::ChargeMemory() {
+  const std::size_t limit = client_->server->options.max_body_bytes;
+  const std::size_t expected =
+      input_.streamed ? input_.unreleased : head_.content_length.value_or(input_.unreleased);
   if (input_.complete || expected < kSmallBodyBytes) {
-    large_.StopWaiting();
-    large_.Set(input_.complete ? std::min(large_.bytes(), input_.held) : 0);
-  } else if (large_.bytes() == 0 && !large_.waits()) {
+    large_claim_.StopWaiting();
+    large_claim_.Set(input_.complete ? std::min(large_claim_.bytes(), input_.unreleased) : 0);
+  } else if (large_claim_.bytes() == 0 && !large_claim_.is_waiting()) {
     // The extra byte lets the server detect that a body of unknown length is too large.
-    large_.Await(input_.streamed ? most : head_.length.value_or(most) + 1, [this] {
-      input_.awaited_since = Loop::now();
-      changed_();
+    large_claim_.Await(input_.streamed ? limit : head_.content_length.value_or(limit) + 1, [this] {
+      input_.waiting_since = Loop::now();
+      on_change_();
     });
   }
-  const std::size_t before = small_.bytes();
-  small_.Set(sizeof(Stream) + head_.bytes + input_.held - std::min(input_.held, large_.bytes()));
-  if (small_.bytes() > before && client_->small_requests.full()) {
-    Refuse(503, kNoRoom);
+  const std::size_t before = small_claim_.bytes();
+  small_claim_.Set(sizeof(Stream) + head_.bytes + input_.unreleased -
+                   std::min(input_.unreleased, large_claim_.bytes()));
+  if (small_claim_.bytes() > before && client_->small_requests.full()) {
+    Refuse(503, kOverloadedMessage);
   }
   return open();
 }
 
-std::size_t Stream::room() const {
-  const std::size_t most = std::max(kSmallBodyBytes, large_.bytes());
-  return open() && !input_.complete ? most - std::min(most, input_.held) : 0;
+std::size_t Stream::receive_window() const {
+  const std::size_t limit = std::max(kSmallBodyBytes, large_claim_.bytes());
+  return open() && !input_.complete ? limit - std::min(limit, input_.unreleased) : 0;
 }
 
 void Stream::Release(std::size_t bytes) {
   if (!open() || !input_.streamed || bytes == 0) {
     return;
   }
-  input_.held -= std::min(input_.held, bytes);
-  (void)Account();
+  input_.unreleased -= std::min(input_.unreleased, bytes);
+  (void)ChargeMemory();
   if (!input_.complete) {
-    input_.awaited_since = Loop::now();
-    changed_();
+    input_.waiting_since = Loop::now();
+    on_change_();
   }
 }
 
-void Stream::CheckBody(Micros now) {
-  const bool rests =
-      input_.streamed && (input_.received > 0 || input_.may_start_idle) && input_.held == 0;
-  const Micros timeout = client_->site->options.patience;
-  if (!open() || input_.complete || rests || input_.awaited_since == 0 ||
-      now < input_.awaited_since + timeout ||
-      (now < input_.progress.at + timeout && !client_->large_requests.is_in_the_way())) {
+void Stream::CheckBodyTimeout(Micros now) {
+  const bool is_idle =
+      input_.streamed && (input_.received > 0 || input_.may_start_idle) && input_.unreleased == 0;
+  const Micros timeout = client_->server->options.idle_timeout;
+  if (!open() || input_.complete || is_idle || input_.waiting_since == 0 ||
+      now < input_.waiting_since + timeout ||
+      (now < input_.progress.at + timeout && !client_->large_requests.blocks_others())) {
     return;
   }
-  if (large_.waits()) {
-    Refuse(503, kNoRoom);
+  if (large_claim_.is_waiting()) {
+    Refuse(503, kOverloadedMessage);
   } else {
     Refuse(408, "the body did not come to its end in time; nothing was changed");
   }
 }
 
 void Stream::Serve() {
-  working_ = true;
-  ++client_->working;
-  Guard([this] { client_->site->options.serve(shared_from_this()); });
+  is_active_ = true;
+  ++client_->active_streams;
+  RunHandler([this] { client_->server->options.handler(shared_from_this()); });
 }
 
-void Stream::Refuse(int status, const std::string& why) {
+void Stream::Refuse(int status, const std::string& reason) {
   if (output_.began) {
-    return Break();
+    return Cancel();
   }
-  const auto& refusal = client_->site->options.refusal;
+  const auto& refusal = client_->server->options.refusal_reply;
   output_.refused = true;
   Close(true);
   // The request's memory is no longer charged, so keep only the fields that the reply needs.
   const Request refused = std::exchange(
       head_.request,
       {.method = request().method == "HEAD" ? "HEAD" : "", .version = request().version});
-  input_.held = 0;
-  small_.Drop();
-  large_.Drop();
-  Send(refusal ? refusal(refused, status, why)
-               : Reply{.status = status, .type = "text/plain", .body = why + "\n"});
+  input_.unreleased = 0;
+  small_claim_.Drop();
+  large_claim_.Drop();
+  Send(refusal ? refusal(refused, status, reason)
+               : Reply{.status = status, .type = "text/plain", .body = reason + "\n"});
 }
 
-void Stream::OnGone(std::function<void()> gone) {
+void Stream::OnCancel(std::function<void()> callback) {
   if (open()) {
-    callbacks_.gone = std::move(gone);
+    callbacks_.on_cancel = std::move(callback);
   }
 }
 
-void Stream::OnBody(std::function<void(std::string_view, bool)> take) {
+void Stream::OnBody(std::function<void(std::string_view, bool)> callback) {
   if (open()) {
-    callbacks_.take = std::move(take);
+    callbacks_.on_body = std::move(callback);
   }
 }
 
@@ -262,7 +266,7 @@ void Stream::SetHead(Reply reply, bool whole) {
     output_.ended = true;
     Close(!whole);
   }
-  changed_();
+  on_change_();
 }
 
 void Stream::Send(Reply reply) {
@@ -277,30 +281,30 @@ void Stream::Begin(Reply reply) {
   }
 }
 
-void Stream::Append(std::string piece) {
-  if (piece.empty()) {
+void Stream::Append(std::string chunk) {
+  if (chunk.empty()) {
     return;
   }
-  if (bytes_.empty()) {
-    bytes_ = std::move(piece);
+  if (reply_buffer_.empty()) {
+    reply_buffer_ = std::move(chunk);
     progress_ = {.at = Loop::now()};
   } else {
-    if (sent_ >= bytes_.size() / 2) {
-      bytes_ = std::string(unsent());
-      sent_ = 0;
+    if (sent_offset_ >= reply_buffer_.size() / 2) {
+      reply_buffer_ = std::string(unsent());
+      sent_offset_ = 0;
     }
-    bytes_ += piece;
+    reply_buffer_ += chunk;
   }
-  unread_.Set(bytes_.size());
-  if (room_ == Room::kNotAsked) {
-    reserved_.Drop();
+  unsent_claim_.Set(reply_buffer_.size());
+  if (write_wait_ == WriteWait::kNone) {
+    reserved_claim_.Drop();
   }
 }
 
-void Stream::Write(std::string piece) {
+void Stream::Write(std::string chunk) {
   if (open() && output_.began) {
-    Append(std::move(piece));
-    changed_();
+    Append(std::move(chunk));
+    on_change_();
   }
 }
 
@@ -309,21 +313,21 @@ void Stream::End(Headers trailers) {
     output_.trailers = std::move(trailers);
     output_.ended = true;
     Close(false);
-    changed_();
+    on_change_();
   }
 }
 
 void Stream::Abort() {
   if (open()) {
     Close(false);
-    Break();
+    Cancel();
   }
 }
 
-void Stream::Break() {
+void Stream::Cancel() {
   if (!output_.aborted) {
     Detach();
-    changed_();
+    on_change_();
   }
 }
 
@@ -332,78 +336,81 @@ void Stream::Detach() {
     return;
   }
   Close(true);
-  std::string().swap(bytes_);
-  sent_ = 0;
-  small_.Drop();
-  large_.Drop();
-  unread_.Drop();
+  std::string().swap(reply_buffer_);
+  sent_offset_ = 0;
+  small_claim_.Drop();
+  large_claim_.Drop();
+  unsent_claim_.Drop();
 }
 
-void Stream::Close(bool tell) {
-  if (std::exchange(working_, false) && --client_->working == 0) {
+void Stream::Close(bool notify) {
+  if (std::exchange(is_active_, false) && --client_->active_streams == 0) {
     client_->idle_since = Loop::now();
   }
-  room_ = Room::kNotAsked;
-  large_.StopWaiting();
-  reserved_.Drop();
-  if (callbacks_.gone || callbacks_.take || callbacks_.room) {
+  write_wait_ = WriteWait::kNone;
+  large_claim_.StopWaiting();
+  reserved_claim_.Drop();
+  if (callbacks_.on_cancel || callbacks_.on_body || callbacks_.on_writable) {
     // The callbacks may own the caller, so their destruction is deferred too.
-    client_->site->loop->Defer([dropped = std::exchange(callbacks_, {}), tell] {
-      if (tell && dropped.gone) {
-        dropped.gone();
+    client_->server->loop->Defer([dropped = std::exchange(callbacks_, {}), notify] {
+      if (notify && dropped.on_cancel) {
+        dropped.on_cancel();
       }
     });
   }
 }
 
-void Stream::Sent(std::size_t bytes) {
-  sent_ += bytes;
+void Stream::MarkSent(std::size_t bytes) {
+  sent_offset_ += bytes;
   progress_.Add(bytes);
-  if (sent_ == bytes_.size()) {
-    std::string().swap(bytes_);
-    sent_ = 0;
-    unread_.Set(0);
+  if (sent_offset_ == reply_buffer_.size()) {
+    std::string().swap(reply_buffer_);
+    sent_offset_ = 0;
+    unsent_claim_.Set(0);
   }
-  OfferRoom();
+  CheckWritable();
 }
 
-bool Stream::IsUnreadSince(Micros time) const { return !bytes_.empty() && progress_.at <= time; }
+bool Stream::IsUnreadSince(Micros time) const {
+  return !reply_buffer_.empty() && progress_.at <= time;
+}
 
-bool Stream::HasRoom() const { return open() && unsent().size() < kRoomBytes; }
+bool Stream::IsWritable() const { return open() && unsent().size() < kWritableThresholdBytes; }
 
-void Stream::WhenRoom(std::size_t bytes, std::function<void()> then) {
+void Stream::WhenWritable(std::size_t bytes, std::function<void()> callback) {
   if (!open()) {
     return;
   }
-  reserved_.Drop();
-  callbacks_.room.swap(then);
-  room_bytes_ = bytes;
-  room_ = Room::kWaitsForClient;
-  OfferRoom();
+  reserved_claim_.Drop();
+  callbacks_.on_writable.swap(callback);
+  requested_bytes_ = bytes;
+  write_wait_ = WriteWait::kAwaitsClient;
+  CheckWritable();
 }
 
-void Stream::OfferRoom() {
-  if (room_ != Room::kWaitsForClient || !HasRoom()) {
+void Stream::CheckWritable() {
+  if (write_wait_ != WriteWait::kAwaitsClient || !IsWritable()) {
     return;
   }
-  if (sent_ >= kRoomBytes) {  // Frees the sent prefix, which could block the reservation.
-    bytes_ = std::string(unsent());
-    sent_ = 0;
-    unread_.Set(bytes_.size());
+  if (sent_offset_ >=
+      kWritableThresholdBytes) {  // Frees the sent prefix, which could block the reservation.
+    reply_buffer_ = std::string(unsent());
+    sent_offset_ = 0;
+    unsent_claim_.Set(reply_buffer_.size());
   }
-  if (room_bytes_ <= kRoomBytes) {
-    return GrantRoom();
+  if (requested_bytes_ <= kWritableThresholdBytes) {
+    return NotifyWritable();
   }
-  room_ = Room::kWaitsForPool;
-  reserved_.Await(room_bytes_, [this] { GrantRoom(); });
+  write_wait_ = WriteWait::kAwaitsMemory;
+  reserved_claim_.Await(requested_bytes_, [this] { NotifyWritable(); });
 }
 
-void Stream::GrantRoom() {
-  room_ = Room::kGranted;
-  client_->site->loop->Defer([self = shared_from_this()] {
-    if (self->room_ == Room::kGranted) {
-      self->room_ = Room::kNotAsked;
-      self->Guard(std::exchange(self->callbacks_.room, nullptr));
+void Stream::NotifyWritable() {
+  write_wait_ = WriteWait::kGranted;
+  client_->server->loop->Defer([self = shared_from_this()] {
+    if (self->write_wait_ == WriteWait::kGranted) {
+      self->write_wait_ = WriteWait::kNone;
+      self->RunHandler(std::exchange(self->callbacks_.on_writable, nullptr));
     }
   });
 }

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "net/http/exchange.h"
-#include "net/http/pool.h"
+#include "net/http/memory_budget.h"
 #include "net/http/request_head.h"
 #include "net/http/server_options.h"
 
@@ -20,32 +20,32 @@ namespace cairn::net::http {
 
 /// The bytes of a body that a client may send before the server has reserved memory for it.
 inline constexpr std::size_t kSmallBodyBytes = 32 * 1024;
-inline constexpr char kNoRoom[] = "too many large requests: try again in a moment";
+inline constexpr char kOverloadedMessage[] = "too many large requests: try again in a moment";
 
 /// The state that all connections of a server share.
-struct Site {
-  Site(Loop* its_loop, ServerOptions its_options);
+struct ServerContext {
+  ServerContext(Loop* event_loop, ServerOptions server_options);
 
   Loop* const loop;
   const ServerOptions options;
-  Pool small_requests;  ///< Heads, and bodies without a reservation.
-  Pool large_requests;
-  Pool replies;
+  MemoryBudget small_requests;  ///< Heads, and bodies without a reservation.
+  MemoryBudget large_requests;
+  MemoryBudget replies;
   std::size_t streams = 0;
 };
 
 /// The state that all streams of a connection share.
-struct Client {
-  Client(Site* its_site, std::function<void()> its_wake);
+struct ClientContext {
+  ClientContext(ServerContext* server_context, std::function<void()> wake_callback);
 
-  Site* const site;
+  ServerContext* const server;
   const std::function<void()> wake;  ///< Schedules Protocol::Produce for this turn.
-  Pool::Share small_requests;
-  Pool::Share large_requests;
-  Pool::Share replies;
-  std::size_t working = 0;           ///< Streams whose handler has not finished.
+  MemoryBudget::Share small_requests;
+  MemoryBudget::Share large_requests;
+  MemoryBudget::Share replies;
+  std::size_t active_streams = 0;    ///< Streams whose handler has not finished.
   Micros idle_since;                 ///< When the last active stream ended.
-  bool is_surplus = false;           ///< Over the connection limit: requests are refused.
+  bool is_over_limit = false;        ///< Over the connection limit: requests are refused.
   std::shared_ptr<const Peer> peer;  ///< As in Request.
   std::string denial;                ///< As in Request.
 };
@@ -73,48 +73,50 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   };
 
   /// `on_change` is called when there is new output or the receive window has grown.
-  Stream(Client* client, int version, std::function<void()> changed);
+  Stream(ClientContext* client, int version, std::function<void()> on_change);
 
   // The protocol calls these.
   RequestHead& head() { return head_; }
   Output& output() { return output_; }
   /// Adds a field and charges its memory at once, because the head may stay unfinished for long.
-  void TakeField(std::string_view name, std::string_view value);
+  void ReceiveField(std::string_view name, std::string_view value);
   /// Reports that the head is complete. `last` means that no body follows.
-  void TakeHead(bool last);
+  void ReceiveHead(bool last);
   /// Refuses the request with a 413 if `bytes` more would make the body too large.
-  void Announce(std::uint64_t bytes);
-  void TakeBody(std::string_view piece, bool last);
+  void ExpectBodyBytes(std::uint64_t bytes);
+  void ReceiveBody(std::string_view chunk, bool last);
   /// Returns the number of body bytes that the client may send now.
-  [[nodiscard]] std::size_t room() const;
+  [[nodiscard]] std::size_t receive_window() const;
   [[nodiscard]] bool streamed() const { return input_.streamed; }
-  [[nodiscard]] bool has_body() const { return input_.complete; }
-  [[nodiscard]] std::string_view unsent() const { return std::string_view(bytes_).substr(sent_); }
-  void Sent(std::size_t bytes);
+  [[nodiscard]] bool body_complete() const { return input_.complete; }
+  [[nodiscard]] std::string_view unsent() const {
+    return std::string_view(reply_buffer_).substr(sent_offset_);
+  }
+  void MarkSent(std::size_t bytes);
   /// Returns whether output is unsent and the client has made no progress since `time`.
   [[nodiscard]] bool IsUnreadSince(Micros time) const;
   /// Refuses the request if its body has stalled, or is overdue and blocks other connections.
-  void CheckBody(Micros now);
+  void CheckBodyTimeout(Micros now);
   /// Replies with an error in place of the handler, or cancels the stream if the reply has begun.
-  void Refuse(int status, const std::string& why);
+  void Refuse(int status, const std::string& reason);
   /// Aborts the reply, even after End, and runs the handler's OnCancel callback if it is still set.
-  void Break();
+  void Cancel();
   /// Reports that the protocol is done with the stream. Afterwards `client` may be destroyed.
   void Detach();
 
   [[nodiscard]] const Request& request() const override { return head_.request; }
   [[nodiscard]] bool open() const override { return !output_.ended && !output_.aborted; }
-  void OnGone(std::function<void()> gone) override;
-  void OnBody(std::function<void(std::string_view, bool)> take) override;
+  void OnCancel(std::function<void()> callback) override;
+  void OnBody(std::function<void(std::string_view, bool)> callback) override;
   void Release(std::size_t bytes) override;
   void AllowIdleStart() override { input_.may_start_idle = true; }
   void Send(Reply reply) override;
   void Begin(Reply reply) override;
-  void Write(std::string piece) override;
+  void Write(std::string chunk) override;
   void End(Headers trailers) override;
   void Abort() override;
-  [[nodiscard]] bool HasRoom() const override;
-  void WhenRoom(std::size_t bytes, std::function<void()> then) override;
+  [[nodiscard]] bool IsWritable() const override;
+  void WhenWritable(std::size_t bytes, std::function<void()> callback) override;
 
  private:
   struct Input {
@@ -122,46 +124,46 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
     bool complete = false;
     bool may_start_idle = false;
     std::size_t received = 0;
-    std::size_t held = 0;
-    Micros awaited_since = 0;
+    std::size_t unreleased = 0;
+    Micros waiting_since = 0;
     Progress progress;
   };
   struct Callbacks {
-    std::function<void()> gone;
-    std::function<void(std::string_view, bool)> take;
-    std::function<void()> room;
+    std::function<void()> on_cancel;
+    std::function<void(std::string_view, bool)> on_body;
+    std::function<void()> on_writable;
   };
-  enum class Room { kNotAsked, kWaitsForClient, kWaitsForPool, kGranted };
+  enum class WriteWait { kNone, kAwaitsClient, kAwaitsMemory, kGranted };
 
   void Serve();
   /// Runs the handler's code. If it throws, sends a 500, or cancels a reply that has begun.
   template <typename Code>
-  void Guard(const Code& code);
+  void RunHandler(const Code& code);
   /// Updates the request's memory claims. Returns false if the request was refused.
-  bool Account();
+  bool ChargeMemory();
   void SetHead(Reply reply, bool whole);
-  void Append(std::string piece);
-  void OfferRoom();
-  void GrantRoom();
+  void Append(std::string chunk);
+  void CheckWritable();
+  void NotifyWritable();
   /// Ends the handler's part. If `notify` is set, runs its OnCancel callback later in this turn.
-  void Close(bool tell);
+  void Close(bool notify);
 
-  Client* const client_;
-  const std::function<void()> changed_;
+  ClientContext* const client_;
+  const std::function<void()> on_change_;
   RequestHead head_;
   Input input_;
   Output output_;
   Callbacks callbacks_;
-  bool working_ = false;
-  std::string bytes_;
-  std::size_t sent_ = 0;
+  bool is_active_ = false;
+  std::string reply_buffer_;
+  std::size_t sent_offset_ = 0;
   Progress progress_;
-  Room room_ = Room::kNotAsked;
-  std::size_t room_bytes_ = 0;
-  Pool::Claim small_;
-  Pool::Claim large_;
-  Pool::Claim unread_;
-  Pool::Claim reserved_;
+  WriteWait write_wait_ = WriteWait::kNone;
+  std::size_t requested_bytes_ = 0;
+  MemoryBudget::Claim small_claim_;
+  MemoryBudget::Claim large_claim_;
+  MemoryBudget::Claim unsent_claim_;
+  MemoryBudget::Claim reserved_claim_;
 };
 
 }  // namespace cairn::net::http

@@ -7,13 +7,13 @@ namespace cairn::net {
 namespace {
 
 // Only echoes and refusals come back.
-constexpr std::int64_t kMostBytesBack = 4096;
+constexpr std::int64_t kMaxDealerReplyBytes = 4096;
 // ZeroMQ adds jitter of up to the same amount. A restarted node should be found quickly.
-constexpr int kConnectEvery = 35;
-constexpr int kConnectFor = 2000;
+constexpr int kPeerReconnectIntervalMs = 35;
+constexpr int kPeerConnectTimeoutMs = 2000;
 // libzmq 4.3 aborts if a connection fails just as it drops a half-sent multipart message. Without a
 // linger time that is likely, because both ends often close together.
-constexpr int kDealerLinger = 100;
+constexpr int kDealerLingerMs = 100;
 
 }  // namespace
 
@@ -31,10 +31,10 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
     zmq::socket_t& socket = dealer->socket_.get();
     socket.set(zmq::sockopt::sndhwm, 0);  // the outbox counts bytes
     socket.set(zmq::sockopt::immediate, true);
-    socket.set(zmq::sockopt::linger, kDealerLinger);
-    socket.set(zmq::sockopt::maxmsgsize, kMostBytesBack);
-    socket.set(zmq::sockopt::reconnect_ivl, kConnectEvery);
-    socket.set(zmq::sockopt::connect_timeout, kConnectFor);
+    socket.set(zmq::sockopt::linger, kDealerLingerMs);
+    socket.set(zmq::sockopt::maxmsgsize, kMaxDealerReplyBytes);
+    socket.set(zmq::sockopt::reconnect_ivl, kPeerReconnectIntervalMs);
+    socket.set(zmq::sockopt::connect_timeout, kPeerConnectTimeoutMs);
     if (keys) {
       SetDialKeys(socket, *keys);
     }
@@ -50,13 +50,12 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
   }
 }
 
-void Dealer::Look() {
+void Dealer::Poll() {
   while (const std::optional<ConnectionEvent> event = socket_.NextEvent()) {
     if (event->kind == ZMQ_EVENT_CONNECTED) {
       fd_ = static_cast<int>(event->value);
     } else if (state_ == State::kConnecting) {
-      const bool opened =
-          event->kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED && (!accepts_ || accepts_(fd_));
+      const bool opened = event->kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED && (!check_ || check_(fd_));
       state_ = opened ? State::kOpen : State::kRefused;
     } else if (state_ == State::kOpen) {
       state_ = State::kEnded;
@@ -64,6 +63,8 @@ void Dealer::Look() {
   }
 }
 
-std::size_t Dealer::waiting() const { return std::max(queued_.count(), credit_.unread()); }
+std::size_t Dealer::pending_bytes() const {
+  return std::max(queued_.count(), credit_.unconfirmed());
+}
 
 }  // namespace cairn::net

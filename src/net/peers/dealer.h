@@ -28,7 +28,7 @@ class Dealer {
 
   /// Sets a check that Poll runs on the connection's descriptor after the handshake. If the check
   /// returns false, the state becomes kRefused.
-  void SetCheck(std::function<bool(int fd)> accepts) { accepts_ = std::move(accepts); }
+  void SetCheck(std::function<bool(int fd)> check) { check_ = std::move(check); }
 
   enum class State : std::uint8_t {
     kConnecting,
@@ -37,7 +37,7 @@ class Dealer {
     kEnded,
   };
   /// Updates state() from ZeroMQ's connection events.
-  void Look();
+  void Poll();
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] const std::string& address() const { return address_; }
 
@@ -46,14 +46,14 @@ class Dealer {
   [[nodiscard]] QueuedBytes& queued() { return queued_; }
   [[nodiscard]] Credit& credit() { return credit_; }
   /// Returns an estimate of the bytes that are queued at either end.
-  [[nodiscard]] std::size_t waiting() const;
+  [[nodiscard]] std::size_t pending_bytes() const;
 
  private:
   Dealer(SocketSet* sockets, std::string address);
 
   MonitoredSocket socket_;
   std::string address_;
-  std::function<bool(int)> accepts_;
+  std::function<bool(int)> check_;
   int fd_ = -1;  // ZeroMQ owns it.
   State state_ = State::kConnecting;
   QueuedBytes queued_;

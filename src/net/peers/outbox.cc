@@ -13,20 +13,20 @@ namespace cairn::net {
 namespace {
 
 // Short, so that a restarted node is found quickly.
-constexpr auto kOpenEvery = std::chrono::milliseconds(50);
+constexpr auto kRedialInterval = std::chrono::milliseconds(50);
 // Each consecutive refusal adds to the backoff, because an attempt costs both sides a handshake.
-constexpr Micros kMoreRest = 25'000;
-constexpr Micros kLongestRest = kSecond;
+constexpr Micros kRedialBackoffStep = 25'000;
+constexpr Micros kMaxRedialBackoff = kSecond;
 // A longer gap between two ticks means that the loop was stalled.
-constexpr auto kLongestStep = std::chrono::milliseconds(200);
+constexpr auto kMaxOutboxClockStep = std::chrono::milliseconds(200);
 // How often a socket is read even though it has not signalled and no echo is expected.
-constexpr auto kReadAllEvery = std::chrono::milliseconds(10);
+constexpr auto kFullPollInterval = std::chrono::milliseconds(10);
 // A real node never has this many replies in flight.
-constexpr int kMostAnswers = 1024;
+constexpr int kMaxRepliesPerPoll = 1024;
 // While more bytes than this are pending for a peer, no forward answers are added.
-constexpr std::size_t kMostBesideAnswers = kMaxPeerQueueBytes / 2;
+constexpr std::size_t kAnswerQueueLimit = kMaxPeerQueueBytes / 2;
 // At this many pending bytes, even messages that the replica does not retransmit are dropped.
-constexpr std::size_t kMostWaiting = kMaxPeerQueueBytes + kMaxQueuedBytes;
+constexpr std::size_t kHardQueueLimit = kMaxPeerQueueBytes + kMaxQueuedBytes;
 
 std::size_t Index(replica::Lane lane) { return static_cast<std::size_t>(lane); }
 
@@ -36,27 +36,27 @@ std::string HostAndPort(const PeerAddress& address) {
 
 }  // namespace
 
-void Outbox::Way::Close() {
+void Outbox::Route::Close() {
   for (Connection& connection : lanes) {
     connection = Connection{};
   }
-  answerer = Answerer::kNobody;
+  responder = Responder::kUnknown;
 }
 
-const Outbox::Way* Outbox::Peer::Best() const {
-  const Way* misleading = nullptr;  // Leads to another node, but the mistake may get corrected.
-  for (const Way& way : ways) {
-    if (way.IsOpen() && way.answerer != Answerer::kAnother) {
-      return &way;
+const Outbox::Route* Outbox::Peer::Best() const {
+  const Route* fallback = nullptr;  // Leads to another node, but the mistake may get corrected.
+  for (const Route& route : routes) {
+    if (route.IsOpen() && route.responder != Responder::kUnexpected) {
+      return &route;
     }
-    misleading = misleading == nullptr && way.IsOpen() ? &way : misleading;
+    fallback = fallback == nullptr && route.IsOpen() ? &route : fallback;
   }
-  return misleading;
+  return fallback;
 }
 
 Dealer* Outbox::Peer::DealerOf(replica::Lane lane) const {
-  const Way* const way = Best();
-  return way == nullptr ? nullptr : way->lanes[Index(lane)].open();
+  const Route* const route = Best();
+  return route == nullptr ? nullptr : route->lanes[Index(lane)].open();
 }
 
 Outbox::Outbox(PeerHeader header, SocketSet* sockets, const Membership* membership, Links* links,
@@ -67,55 +67,55 @@ Outbox::Outbox(PeerHeader header, SocketSet* sockets, const Membership* membersh
       links_(links),
       limiter_(limiter) {}
 
-void Outbox::SetKeys(std::optional<keys::LinkKeys> own, bool plain) {
-  keys_ = std::move(own);
+void Outbox::SetKeys(std::optional<keys::LinkKeys> own_keys, bool plain) {
+  keys_ = std::move(own_keys);
   plain_ = plain;
 }
 
-void Outbox::Connect(const std::vector<PeerAddress>& ways) {
+void Outbox::Connect(const std::vector<PeerAddress>& routes) {
   std::map<NodeId, Peer> before = std::exchange(peers_, {});
-  for (const PeerAddress& address : ways) {
+  for (const PeerAddress& address : routes) {
     Peer& old = before[address.id];
     Peer& peer = peers_[address.id];
     peer.id = address.id;
-    if (address.host.empty() || std::ranges::count(peer.ways, address, &Way::address) > 0) {
+    if (address.host.empty() || std::ranges::count(peer.routes, address, &Route::address) > 0) {
       continue;
     }
     // Keeps the host's resolved address, because its name server may be down.
     const auto known = std::ranges::find_if(
-        old.ways, [&](const Way& way) { return way.address.host == address.host; });
-    peer.ways.push_back(
-        {address, known == old.ways.end() ? HostLookup(address.host) : known->host});
-    if (const auto same = std::ranges::find(old.ways, address, &Way::address);
-        same != old.ways.end()) {
-      peer.ways.back().lanes = std::move(same->lanes);
-      peer.ways.back().answerer = same->answerer;
+        old.routes, [&](const Route& route) { return route.address.host == address.host; });
+    peer.routes.push_back(
+        {address, known == old.routes.end() ? HostLookup(address.host) : known->host});
+    if (const auto same = std::ranges::find(old.routes, address, &Route::address);
+        same != old.routes.end()) {
+      peer.routes.back().lanes = std::move(same->lanes);
+      peer.routes.back().responder = same->responder;
     }
   }
   for (auto& [id, peer] : peers_) {
-    Tend(&peer);
+    Tick(&peer);
   }
 }
 
 void Outbox::Close() {
   for (auto& [id, peer] : peers_) {
-    for (Way& way : peer.ways) {
-      way.Close();
+    for (Route& route : peer.routes) {
+      route.Close();
     }
   }
 }
 
 bool Outbox::Reaches(NodeId id) const {
   const auto peer = peers_.find(id);
-  const Way* const way = peer == peers_.end() ? nullptr : peer->second.Best();
-  return way != nullptr && way->answerer != Answerer::kAnother;
+  const Route* const route = peer == peers_.end() ? nullptr : peer->second.Best();
+  return route != nullptr && route->responder != Responder::kUnexpected;
 }
 
 std::string Outbox::AddressesOf(NodeId id) const {
   std::string text;
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    for (const Way& way : peer->second.ways) {
-      if (const std::string at = HostAndPort(way.address);
+    for (const Route& route : peer->second.routes) {
+      if (const std::string at = HostAndPort(route.address);
           (" " + text + " ").find(" " + at + " ") == std::string::npos) {
         text += (text.empty() ? "" : " or ") + at;
       }
@@ -124,83 +124,84 @@ std::string Outbox::AddressesOf(NodeId id) const {
   return text;
 }
 
-void Outbox::Heard(NodeId id) {
+void Outbox::OnFrameFrom(NodeId id) {
   const auto peer = peers_.find(id);
   if (peer == peers_.end()) {
     return;
   }
-  const Way* const best = peer->second.Best();
-  for (Way& way : peer->second.ways) {
-    for (Connection& connection : way.lanes) {
-      if (best == nullptr || best == &way) {
-        connection.open_at = 0;
+  const Route* const best = peer->second.Best();
+  for (Route& route : peer->second.routes) {
+    for (Connection& connection : route.lanes) {
+      if (best == nullptr || best == &route) {
+        connection.retry_at = 0;
       }
     }
   }
 }
 
-void Outbox::Tend() {
+void Outbox::Tick() {
   const Time now = std::chrono::steady_clock::now();
-  if (now - tended_at_ < kOpenEvery) {
+  if (now - last_tick_ < kRedialInterval) {
     return;
   }
-  const auto step = std::min<Time::duration>(now - std::exchange(tended_at_, now), kLongestStep);
+  const auto step =
+      std::min<Time::duration>(now - std::exchange(last_tick_, now), kMaxOutboxClockStep);
   clock_ += std::chrono::duration_cast<std::chrono::microseconds>(step).count();
   for (auto& [id, peer] : peers_) {
-    Tend(&peer);
+    Tick(&peer);
   }
 }
 
-void Outbox::Tend(Peer* peer) {
+void Outbox::Tick(Peer* peer) {
   bool found = false;
-  for (Way& way : peer->ways) {
+  for (Route& route : peer->routes) {
     if (found) {
-      way.Close();
+      route.Close();
       continue;
     }
-    for (Connection& connection : way.lanes) {
-      Tend(&way, &connection);
+    for (Connection& connection : route.lanes) {
+      Tick(&route, &connection);
     }
-    found = way.answerer == Answerer::kThePeer && way.IsOpen();
+    found = route.responder == Responder::kExpectedPeer && route.IsOpen();
   }
 }
 
-void Outbox::Tend(Way* way, Connection* connection) {
+void Outbox::Tick(Route* route, Connection* connection) {
   if (Dealer* const dealer = connection->open()) {
-    connection->rest = 0;
-    if (!dealer->credit().IsLost(clock_)) {
+    connection->backoff = 0;
+    if (!dealer->credit().IsEchoOverdue(clock_)) {
       return;
     }
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kRefused) {
     connection->with_keys = !connection->with_keys;
-    connection->open_at = clock_ + connection->rest;
-    connection->rest = std::min(connection->rest + kMoreRest, kLongestRest);
+    connection->retry_at = clock_ + connection->backoff;
+    connection->backoff = std::min(connection->backoff + kRedialBackoffStep, kMaxRedialBackoff);
   } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting) {
-    const Result<std::string> address = way->host.Address();
+    const Result<std::string> address = route->host.Address();
     if (!address.ok() || address.value() == connection->dealer->address()) {
       return;
     }
   }
   // Another process may listen there next. A wrong responder is remembered until it disconnects.
-  if (way->answerer == Answerer::kThePeer ||
+  if (route->responder == Responder::kExpectedPeer ||
       (connection->dealer && connection->dealer->state() == Dealer::State::kEnded)) {
-    way->answerer = Answerer::kNobody;
+    route->responder = Responder::kUnknown;
   }
   connection->dealer.reset();
-  if (clock_ >= connection->open_at) {
-    Open(way, connection);
+  if (clock_ >= connection->retry_at) {
+    Open(route, connection);
   }
 }
 
-void Outbox::Open(Way* way, Connection* connection) {
-  const PeerAddress& to = way->address;
-  const system::LogPeer about{to.id};
+void Outbox::Open(Route* route, Connection* connection) {
+  const PeerAddress& to = route->address;
+  const system::ScopedLogPeers log_peer{to.id};
   if (keys_ && !plain_ && !to.key) {
     limiter_->Warn("no link to node " + std::to_string(to.id) +
                    ": neither the chain nor the cluster file has its key");
     return;
   }
-  const Result<std::string> address = way->host.Address();
+  const Result<std::string> address = route->host.Address();
   if (!address.ok()) {
     if (address.status().code() != Code::kUnavailable) {
       limiter_->Warn("no link to node " + std::to_string(to.id) + ": " +
@@ -223,7 +224,7 @@ void Outbox::Open(Way* way, Connection* connection) {
     connection->dealer->SetCheck([this, id = to.id](int fd) {
       const Status user = CheckLocalUser(fd);
       if (user.code() == Code::kDenied) {
-        const system::LogPeer peer{id};
+        const system::ScopedLogPeers peer{id};
         limiter_->Warn("no link to node " + std::to_string(id) + ": " + user.message());
       }
       return user.ok();
@@ -231,47 +232,47 @@ void Outbox::Open(Way* way, Connection* connection) {
   }
 }
 
-void Outbox::Look() {
+void Outbox::Poll() {
   const Time now = std::chrono::steady_clock::now();
-  const bool all = now - read_all_at_ >= kReadAllEvery;
-  read_all_at_ = all ? now : read_all_at_;
+  const bool read_all = now - last_full_poll_ >= kFullPollInterval;
+  last_full_poll_ = read_all ? now : last_full_poll_;
   for (auto& [id, peer] : peers_) {
-    for (Way& way : peer.ways) {
-      Look(&way, all);
+    for (Route& route : peer.routes) {
+      Poll(&route, read_all);
     }
   }
 }
 
-void Outbox::Look(Way* way, bool all) {
-  for (Connection& connection : way->lanes) {
+void Outbox::Poll(Route* route, bool read_all) {
+  for (Connection& connection : route->lanes) {
     Dealer* const dealer = connection.dealer.get();
     if (dealer == nullptr) {
       continue;
     }
-    dealer->Look();
-    if ((all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
-        !ReadAnswers(way, dealer)) {
-      const system::LogPeer about{way->address.id};
-      limiter_->Warn("what answers at the address of node " + std::to_string(way->address.id) +
+    dealer->Poll();
+    if ((read_all || dealer->socket().signalled() || dealer->credit().awaits_echo()) &&
+        !ReadReplies(route, dealer)) {
+      const system::ScopedLogPeers log_peer{route->address.id};
+      limiter_->Warn("what answers at the address of node " + std::to_string(route->address.id) +
                      " is no peer port of cairn: compare the addresses in the cluster files");
-      way->answerer = Answerer::kAnother;
+      route->responder = Responder::kUnexpected;
       connection.dealer.reset();
     }
   }
 }
 
-bool Outbox::ReadAnswers(Way* way, Dealer* dealer) {
+bool Outbox::ReadReplies(Route* route, Dealer* dealer) {
   zmq::message_t frame;
   for (int count = 0; dealer->socket().Receive(frame); ++count) {
     traffic_.received += frame.size();
-    if (count == kMostAnswers || !ReadAnswer(way, dealer, View(frame))) {
+    if (count == kMaxRepliesPerPoll || !ReadReply(route, dealer, View(frame))) {
       return false;
     }
   }
   return true;
 }
 
-bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
+bool Outbox::ReadReply(Route* route, Dealer* dealer, std::string_view frame) {
   const Result<PeerHeader> header = decoder_.Open(frame);
   if (!header.ok()) {
     return false;
@@ -279,8 +280,8 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
   if (decoder_.left() > 0) {
     const Result<PeerBody> body = decoder_.Next();
     if (const auto* echo = body.ok() ? std::get_if<Echo>(&body.value()) : nullptr) {
-      dealer->credit().Hear(echo->offset, clock_);
-      way->answerer = Answerer::kThePeer;
+      dealer->credit().OnEcho(echo->offset, clock_);
+      route->responder = Responder::kExpectedPeer;
       return true;
     }
     // A socket that the kernel happened to connect to its own port receives its own frames.
@@ -289,13 +290,13 @@ bool Outbox::ReadAnswer(Way* way, Dealer* dealer, std::string_view frame) {
     }
   }
   // The other side ignores this node, and its header shows why.
-  const PeerAddress& peer = way->address;
+  const PeerAddress& peer = route->address;
   const std::string at = HostAndPort(peer);
   const Result<NodeId> sender = SenderOf(header.value(), at, *membership_);
   if (!sender.ok() || sender.value() != peer.id) {
-    way->answerer = Answerer::kAnother;
+    route->responder = Responder::kUnexpected;
   }
-  const system::LogPeer about{header->from, sender.ok() ? peer.id : 0};
+  const system::ScopedLogPeers log_peer{header->from, sender.ok() ? peer.id : 0};
   if (!sender.ok()) {
     limiter_->Warn(sender.status().message());
   } else if (sender.value() != peer.id) {
@@ -317,9 +318,9 @@ bool Outbox::SendFrame(const Peer& peer, Dealer* dealer, zmq::message_t& frame, 
     return false;
   }
   traffic_.sent += bytes;
-  sent_[peer.id].bytes += bytes;
-  dealer->credit().Sent(bytes, is_tracked);
-  if (const std::optional<std::uint64_t> offset = dealer->credit().Ask(clock_)) {
+  stats_[peer.id].bytes += bytes;
+  dealer->credit().OnSent(bytes, is_tracked);
+  if (const std::optional<std::uint64_t> offset = dealer->credit().NextEchoRequest(clock_)) {
     if (encoder_.Encode(header_, AskEcho{*offset}, InFrame(frame)).ok()) {
       (void)dealer->socket().Send(frame);
     }
@@ -331,26 +332,26 @@ template <typename Body>
 bool Outbox::SendNow(const Peer& peer, Dealer* dealer, const Body& body) {
   header_.to = peer.id;
   zmq::message_t frame;
-  return dealer != nullptr && dealer->waiting() < kMostWaiting &&
+  return dealer != nullptr && dealer->pending_bytes() < kHardQueueLimit &&
          encoder_.Encode(header_, body, dealer->queued().InFrame(frame)).ok() &&
          SendFrame(peer, dealer, frame);
 }
 
-void Outbox::Tell(NodeId id, const Unheeded& why) {
+void Outbox::SendRejection(NodeId id, const Unheeded& reason) {
   const auto peer = peers_.find(id);
   if (peer != peers_.end() && !links_->IsCut(id)) {
-    (void)SendNow(peer->second, peer->second.DealerOf(replica::Lane::kQuick), why);
+    (void)SendNow(peer->second, peer->second.DealerOf(replica::Lane::kQuick), reason);
   }
 }
 
-void Outbox::Announce(NodeId id) {
+void Outbox::AnnounceLinkFault(NodeId id) {
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    Announce(peer->second, peer->second.DealerOf(replica::Lane::kQuick));
+    AnnounceLinkFault(peer->second, peer->second.DealerOf(replica::Lane::kQuick));
   }
 }
 
 // Retried with every frame to the peer until the notice is sent.
-void Outbox::Announce(const Peer& peer, Dealer* dealer) {
+void Outbox::AnnounceLinkFault(const Peer& peer, Dealer* dealer) {
   const NodeId id = peer.id;
   const std::optional<bool> cut = links_->Untold(id);
   if (cut && SendNow(peer, dealer, LinkFault{.cut = *cut, .reminder = links_->IsReminder(id)})) {
@@ -358,26 +359,26 @@ void Outbox::Announce(const Peer& peer, Dealer* dealer) {
   }
 }
 
-std::size_t Outbox::AnswerRoom(NodeId id) const {
+std::size_t Outbox::AnswerCapacity(NodeId id) const {
   std::size_t waiting = 0;
   const auto peer = peers_.find(id);
-  if (const Way* const way = peer == peers_.end() ? nullptr : peer->second.Best()) {
-    for (const Connection& connection : way->lanes) {
-      waiting += connection.open() == nullptr ? 0 : connection.open()->waiting();
+  if (const Route* const route = peer == peers_.end() ? nullptr : peer->second.Best()) {
+    for (const Connection& connection : route->lanes) {
+      waiting += connection.open() == nullptr ? 0 : connection.open()->pending_bytes();
     }
   }
-  return kMostBesideAnswers - std::min(waiting, kMostBesideAnswers);
+  return kAnswerQueueLimit - std::min(waiting, kAnswerQueueLimit);
 }
 
 bool Outbox::HasBlocksInTransit(NodeId id) const {
   const auto peer = peers_.find(id);
   Dealer* const dealer =
       peer == peers_.end() ? nullptr : peer->second.DealerOf(replica::Lane::kLarge);
-  return dealer != nullptr && dealer->credit().has_tracked_unread();
+  return dealer != nullptr && dealer->credit().has_tracked_unconfirmed();
 }
 
 void Outbox::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
-                  const std::function<replica::Seen(NodeId)>& seen_of) {
+                  const std::function<replica::SeenStamp(NodeId)>& seen_of) {
   header_.stamp = stamp;
   for (auto& [id, peer] : peers_) {
     for (Batch& batch : batches_) {
@@ -393,7 +394,7 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
         header_.seen = seen_of(id);
         const std::uint64_t before = unsent_;
         SendBatch(peer, peer.DealerOf(lane), batches_[Index(lane)]);
-        sent_[id].unsent += unsent_ - before;
+        stats_[id].unsent += unsent_ - before;
       }
     }
   }
@@ -402,7 +403,7 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
 void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
                        std::span<const replica::Message* const> batch) {
   const NodeId id = peer.id;
-  Announce(peer, dealer);
+  AnnounceLinkFault(peer, dealer);
   if (links_->IsCut(id)) {
     return;
   }
@@ -414,28 +415,29 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
   header_.to = id;
   std::span<const replica::Message* const> rest = batch;
   while (!rest.empty()) {
-    if (dealer->waiting() >=
-        (replica::IsSaidAgain(*rest.front()) ? kMaxPeerQueueBytes : kMostWaiting)) {
+    if (dealer->pending_bytes() >=
+        (replica::IsRetransmitted(*rest.front()) ? kMaxPeerQueueBytes : kHardQueueLimit)) {
       ++unsent_;
       rest = rest.subspan(1);
       continue;
     }
     zmq::message_t frame;
-    const Result<std::size_t> taken =
+    const Result<std::size_t> encoded =
         encoder_.Encode(header_, rest, dealer->queued().InFrame(frame));
-    if (!taken.ok()) {
+    if (!encoded.ok()) {
       ++unsent_;
-      const system::LogPeer about{id};
-      limiter_->Warn("to node " + std::to_string(id) + ": " + taken.status().message());
+      const system::ScopedLogPeers log_peer{id};
+      limiter_->Warn("to node " + std::to_string(id) + ": " + encoded.status().message());
       rest = rest.subspan(1);
       continue;
     }
-    const bool has_blocks = std::ranges::any_of(
-        rest.first(taken.value()), [](const auto* each) { return replica::HasLargeBlocks(*each); });
+    const bool has_blocks = std::ranges::any_of(rest.first(encoded.value()), [](const auto* each) {
+      return replica::HasLargeBlocks(*each);
+    });
     if (!SendFrame(peer, dealer, frame, has_blocks)) {
-      unsent_ += taken.value();
+      unsent_ += encoded.value();
     }
-    rest = rest.subspan(taken.value());
+    rest = rest.subspan(encoded.value());
   }
 }
 

@@ -41,27 +41,27 @@ class Outbox {
 
   /// Sets the keys for future connections; without `own_keys` they are not encrypted. If `plain` is
   /// set, a peer may still lack keys, so attempts alternate between encrypted and plain.
-  void SetKeys(std::optional<keys::LinkKeys> own, bool plain);
+  void SetKeys(std::optional<keys::LinkKeys> own_keys, bool plain);
   /// Requires future unencrypted connections to pass CheckLocalUser. Otherwise another user could
   /// listen on the port of a stopped peer and receive its blocks.
   void CheckUsers() { checks_users_ = true; }
 
   /// Replaces the routes, given in order of preference. An unchanged route keeps its connections.
-  void Connect(const std::vector<PeerAddress>& ways);
+  void Connect(const std::vector<PeerAddress>& routes);
   /// Closes all connections. Connect and Tick open them again.
   void Close();
   /// Updates the connections' states, and reads the echoes and refusals that have come back. Call
   /// it before and after each wait.
-  void Look();
+  void Poll();
   /// Reopens the connections that have ended or whose echo is overdue. Call it regularly.
-  void Tend();
+  void Tick();
   /// Skips the backoff of refused connections to the peer, because a frame shows that it is up.
-  void Heard(NodeId id);
+  void OnFrameFrom(NodeId id);
   /// Makes later frames also identify the cluster by the hash of its block 1.
   void SetFormed(const Hash& block_1) { header_.cluster.formed = block_1; }
   void SetEra(const Hash& era) { header_.era = era; }
   /// Returns whether the last Connect included the peer.
-  [[nodiscard]] bool Knows(NodeId id) const { return peers_.contains(id); }
+  [[nodiscard]] bool HasPeer(NodeId id) const { return peers_.contains(id); }
   /// Returns whether a connection is open that is not known to lead to another node.
   [[nodiscard]] bool Reaches(NodeId id) const;
   /// Returns the addresses at which the peer is dialled, as "host:port or host:port", or "".
@@ -69,14 +69,14 @@ class Outbox {
 
   /// Implements PeerNetwork::Send. Sends nothing over a cut link or to an unknown node.
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
-            const std::function<replica::Seen(NodeId)>& seen_of);
+            const std::function<replica::SeenStamp(NodeId)>& seen_of);
   /// Sends the peer a pending notice that the link was cut or restored, if that is possible now.
-  void Announce(NodeId id);
+  void AnnounceLinkFault(NodeId id);
   /// Sends the peer the reason why this node ignores it, if that is possible now.
-  void Tell(NodeId id, const Unheeded& why);
+  void SendRejection(NodeId id, const Unheeded& reason);
   /// Returns how many bytes of replica::ForwardAnswer may be sent to the peer now. Answers are
   /// limited at the source because they must neither be dropped nor crowd out blocks.
-  [[nodiscard]] std::size_t AnswerRoom(NodeId id) const;
+  [[nodiscard]] std::size_t AnswerCapacity(NodeId id) const;
   /// Returns whether the peer has yet to confirm a message for which replica::HasLargeBlocks is
   /// true. Messages on a connection that has ended do not count.
   [[nodiscard]] bool HasBlocksInTransit(NodeId id) const;
@@ -84,19 +84,21 @@ class Outbox {
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
   [[nodiscard]] const Traffic& traffic() const { return traffic_; }
   /// One peer's share of traffic().sent and unsent().
-  struct Sent {
+  struct SendStats {
     std::uint64_t bytes = 0;
     std::uint64_t unsent = 0;
   };
-  [[nodiscard]] Sent SentTo(NodeId id) const { return sent_.contains(id) ? sent_.at(id) : Sent{}; }
+  [[nodiscard]] SendStats StatsFor(NodeId id) const {
+    return stats_.contains(id) ? stats_.at(id) : SendStats{};
+  }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
   struct Connection {
     std::unique_ptr<Dealer> dealer;  // null between attempts
     bool with_keys = false;          // toggled by each refusal; matters only if plain_ is set
-    Micros rest = 0;                 // grows with each consecutive refusal
-    Micros open_at = 0;              // by clock_
+    Micros backoff = 0;              // grows with each consecutive refusal
+    Micros retry_at = 0;             // by clock_
 
     /// Returns the dealer if its handshake has succeeded and it is still connected, or else null.
     [[nodiscard]] Dealer* open() const {
@@ -104,12 +106,12 @@ class Outbox {
     }
   };
   /// Who has replied on a route.
-  enum class Answerer : std::uint8_t { kNobody, kThePeer, kAnother };
-  struct Way {
+  enum class Responder : std::uint8_t { kUnknown, kExpectedPeer, kUnexpected };
+  struct Route {
     PeerAddress address;
     HostLookup host;
     std::array<Connection, 2> lanes = {};
-    Answerer answerer = Answerer::kNobody;
+    Responder responder = Responder::kUnknown;
 
     [[nodiscard]] bool IsOpen() const {
       return lanes[0].open() != nullptr || lanes[1].open() != nullptr;
@@ -118,24 +120,24 @@ class Outbox {
   };
   struct Peer {
     NodeId id = 0;
-    std::vector<Way> ways = {};
+    std::vector<Route> routes = {};
 
     /// Returns the route that messages use, or null if none is open.
-    [[nodiscard]] const Way* Best() const;
+    [[nodiscard]] const Route* Best() const;
     /// Returns the dealer for this lane of the best route, or null if the lane is not open.
     [[nodiscard]] Dealer* DealerOf(replica::Lane lane) const;
   };
   using Batch = std::vector<const replica::Message*>;
 
-  void Tend(Peer* peer);
-  void Tend(Way* way, Connection* connection);
-  void Open(Way* way, Connection* connection);
+  void Tick(Peer* peer);
+  void Tick(Route* route, Connection* connection);
+  void Open(Route* route, Connection* connection);
   /// With `read_all`, also reads the sockets that have not signalled.
-  void Look(Way* way, bool all);
+  void Poll(Route* route, bool read_all);
   /// Both return false if the other end is not a cairn peer port.
-  bool ReadAnswers(Way* way, Dealer* dealer);
-  bool ReadAnswer(Way* way, Dealer* dealer, std::string_view frame);
-  void Announce(const Peer& peer, Dealer* dealer);
+  bool ReadReplies(Route* route, Dealer* dealer);
+  bool ReadReply(Route* route, Dealer* dealer, std::string_view frame);
+  void AnnounceLinkFault(const Peer& peer, Dealer* dealer);
   void SendBatch(const Peer& peer, Dealer* dealer, std::span<const replica::Message* const> batch);
   /// Returns false if `dealer` is null or does not accept the frame.
   template <typename Body>
@@ -151,8 +153,8 @@ class Outbox {
   bool plain_ = false;
   bool checks_users_ = false;
   std::map<NodeId, Peer> peers_;
-  Time tended_at_;
-  Time read_all_at_;
+  Time last_tick_;
+  Time last_full_poll_;
   // Stops while the loop is stalled, so that local delays don't count against the peers.
   Micros clock_ = 0;
   PeerEncoder encoder_;
@@ -160,7 +162,7 @@ class Outbox {
   std::array<Batch, 2> batches_;  // For one peer, by lane.
   std::uint64_t unsent_ = 0;
   Traffic traffic_;
-  std::map<NodeId, Sent> sent_;
+  std::map<NodeId, SendStats> stats_;
 };
 
 }  // namespace cairn::net

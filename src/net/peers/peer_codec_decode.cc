@@ -16,14 +16,15 @@ using wire::PeerMessage;
 
 replica::Stamp CheckedStamp(const wire::Stamp& from, FieldCheck& check) {
   check.Require(from.began() <= from.commits(), "its sender began with more than it has");
-  return {
-      .life = from.life(), .commits = CheckedSlot(from.commits(), check), .began = from.began()};
+  return {.run_id = from.life(),
+          .commits = CheckedSlot(from.commits(), check),
+          .commits_at_start = from.began()};
 }
 
-replica::Seen CheckedSeen(const wire::Seen& from, FieldCheck& check) {
+replica::SeenStamp CheckedSeen(const wire::Seen& from, FieldCheck& check) {
   return {.incarnation = from.incarnation(),
-          .accused = from.accused(),
-          .life = from.life(),
+          .suspect_run_id = from.accused(),
+          .run_id = from.life(),
           .commits = CheckedSlot(from.commits(), check)};
 }
 
@@ -135,7 +136,7 @@ paxos::Blocks Take(const wire::Blocks& from, FieldCheck& check) {
 }
 
 paxos::Probe Take(const wire::Probe& from, FieldCheck& check) {
-  check.Require(std::cmp_less_equal(from.renewed_size(), replica::kMostRenewals),
+  check.Require(std::cmp_less_equal(from.renewed_size(), replica::kMaxRenewalsPerProbe),
                 "it renews too many leases");
   return {.ballot = CheckedBallotNotNone(from.ballot(), check),
           .number = from.number(),
@@ -163,12 +164,12 @@ replica::TellAges Take(const wire::TellAges& from, FieldCheck& check) {
                          .covers = CheckedBallot(from.covers(), check),
                          .vouched = CheckedBallot(from.vouched(), check),
                          .page = {.next = from.next()}};
-  check.Require(std::cmp_less_equal(from.ids_size(), replica::kMostAges) &&
+  check.Require(std::cmp_less_equal(from.ids_size(), replica::kMaxAgesPerPage) &&
                     from.granted_size() == from.ids_size() && from.ages_size() == from.ids_size(),
                 "its lists of leases have wrong lengths");
   for (int i = 0; check.ok() && i < from.ids_size(); ++i) {
     check.Require(i == 0 || from.ids(i - 1) < from.ids(i), "its leases are out of order");
-    check.Require(from.ages(i) <= replica::kGreatestAge, "a lease in it is older than any can be");
+    check.Require(from.ages(i) <= replica::kMaxLeaseAge, "a lease in it is older than any can be");
     told.page.ages.push_back({from.ids(i), CheckedSlot(from.granted(i), check), from.ages(i)});
   }
   return told;
@@ -267,7 +268,7 @@ replica::FetchPart Take(const wire::FetchPart& from, FieldCheck& check) {
 }
 
 replica::Part Take(wire::Part* from, FieldCheck& check) {
-  check.Require(!from->of_index() || from->bytes().size() <= replica::kIndexPieceBytes,
+  check.Require(!from->of_index() || from->bytes().size() <= replica::kIndexChunkBytes,
                 "its piece of an index is too long");
   return {.slot = CheckedSlot(from->slot(), check),
           .of_index = from->of_index(),

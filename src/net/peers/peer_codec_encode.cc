@@ -13,15 +13,15 @@ using wire::PeerEnvelope;
 using wire::PeerMessage;
 
 void FillStamp(const replica::Stamp& from, wire::Stamp* to) {
-  to->set_life(from.life);
+  to->set_life(from.run_id);
   to->set_commits(from.commits);
-  to->set_began(from.began);
+  to->set_began(from.commits_at_start);
 }
 
-void FillSeen(const replica::Seen& from, wire::Seen* to) {
+void FillSeen(const replica::SeenStamp& from, wire::Seen* to) {
   to->set_incarnation(from.incarnation);
-  to->set_accused(from.accused);
-  to->set_life(from.life);
+  to->set_accused(from.suspect_run_id);
+  to->set_life(from.run_id);
   to->set_commits(from.commits);
 }
 

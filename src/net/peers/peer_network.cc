@@ -9,10 +9,10 @@
 
 #include "base/system/log_context.h"
 #include "net/codec/sender.h"
-#include "net/peers/farewells.h"
 #include "net/peers/links.h"
 #include "net/peers/outbox.h"
 #include "net/peers/peer_codec.h"
+#include "net/peers/removal_notifier.h"
 #include "net/peers/router.h"
 #include "net/wire/admission.h"
 #include "net/wire/tcp.h"
@@ -116,7 +116,7 @@ struct PeerNetwork::Impl {
   std::unique_ptr<SocketSet> sockets;  // Before the sockets, which it must outlive.
   std::unique_ptr<Router> router;
   std::optional<Outbox> outbox;  // Since the port is open, like the next.
-  std::optional<Farewells> farewells;
+  std::optional<RemovalNotifier> farewells;
   PeerHeader said;  // The header of the frame whose messages peer_decoder returns.
   std::map<NodeId, std::vector<std::pair<std::uint64_t, std::string>>> addresses;  // by life
   PeerDecoder peer_decoder;
@@ -152,7 +152,7 @@ Status PeerNetwork::Impl::Follow() {
     return std::ranges::count(membership.peers, asker.first) == 0;
   });
   const std::optional<keys::LinkKeys> own = options.plain_links ? std::nullopt : options.key;
-  farewells->Set(former, own);
+  farewells->SetFormerPeers(former, own);
   std::optional<Router::Keys> keys;
   if (own) {
     keys = Router::Keys{.own = own->secret, .owners = {}};
@@ -177,8 +177,8 @@ void PeerNetwork::Impl::FollowOrWarn() {
   }
   // The frame whose messages are being returned may be of a key or an incarnation that is gone now.
   const bool is_sealed = options.key && !options.plain_links;
-  if (peer_decoder.left() > 0 && ((is_sealed && router->proved() != said.from) ||
-                                  farewells->Removed(said.from, said.incarnation) != nullptr)) {
+  if (peer_decoder.left() > 0 && ((is_sealed && router->authenticated_node() != said.from) ||
+                                  farewells->FindRemoved(said.from, said.incarnation) != nullptr)) {
     peer_decoder.Skip();
   }
 }
@@ -190,14 +190,14 @@ PeerHeader PeerNetwork::Impl::OwnHeader() const {
 }
 
 void PeerNetwork::Impl::Deny(const std::string& remote, const keys::PublicKey& key) {
-  const FormerPeer* const owner = farewells->WithKey(key);
+  const FormerPeer* const owner = farewells->FindByKey(key);
   if (owner == nullptr) {
-    Drop(DeniedText(remote, "peer port", key));
+    Drop(DescribeDenial(remote, "peer port", key));
   } else if (owner->removed) {
-    farewells->Meet(*owner);
+    farewells->OnContact(*owner);
     DropRemoved(*owner, remote);
   } else {
-    const system::LogPeer about{owner->address.id};
+    const system::ScopedLogPeers about{owner->address.id};
     Drop("refused a connection from " + remote + " to the peer port: it has the key that node " +
          std::to_string(owner->address.id) + " had until slot " + std::to_string(owner->until) +
          ". Stop that process, or start it with the node's present key");
@@ -211,14 +211,14 @@ bool PeerNetwork::Impl::RefuseRemoved(const PeerHeader& header, const std::strin
       (header.cluster.formed && own.formed && header.cluster.formed != own.formed)) {
     return false;
   }
-  const FormerPeer* const voter = farewells->Removed(header.from, header.incarnation);
+  const FormerPeer* const voter = farewells->FindRemoved(header.from, header.incarnation);
   const bool is_dialled = std::ranges::count(dialled, header.from) > 0;
   const FormerPeer* const removed =
-      voter != nullptr || is_dialled ? voter : farewells->Removed(header.from);
+      voter != nullptr || is_dialled ? voter : farewells->FindRemoved(header.from);
   if (removed == nullptr) {
     return false;
   }
-  farewells->Meet(*removed);
+  farewells->OnContact(*removed);
   // Another incarnation may be a new node with that id, of which this one has not learned yet.
   if (voter == nullptr && is_peer) {
     return false;
@@ -236,7 +236,7 @@ void PeerNetwork::Impl::DropRemoved(const FormerPeer& removed, const std::string
   ++dropped;
   const Clock::time_point now = Clock::now();
   if (now - first_refused.try_emplace(removed.until, now).first->second >= options.removal_grace) {
-    const system::LogPeer about{removed.address.id};
+    const system::ScopedLogPeers about{removed.address.id};
     limiter.Warn(WordsOfRemoval(removed, remote));
   }
 }
@@ -264,7 +264,8 @@ void PeerNetwork::Impl::OpenFromPeer() {
     Drop("dropped a message from " + remote + " to the peer port: " + opened.status().message());
     return;
   }
-  const Result<NodeId> sender = SenderOf(opened.value(), remote, membership, router->proved());
+  const Result<NodeId> sender =
+      SenderOf(opened.value(), remote, membership, router->authenticated_node());
   if (RefuseRemoved(opened.value(), remote, sender.ok())) {
     peer_decoder.Skip();
     return;
@@ -272,15 +273,15 @@ void PeerNetwork::Impl::OpenFromPeer() {
   if (!sender.ok()) {
     peer_decoder.Skip();
     AnswerStranger(opened.value());
-    const system::LogPeer about{opened->from, router->proved()};
+    const system::ScopedLogPeers about{opened->from, router->authenticated_node()};
     Drop(sender.status().message());
     return;
   }
   said = std::move(opened).value();
   received[said.from] += router->body().size();
-  router->Trust(said.from);
-  outbox->Heard(said.from);
-  links.Met(said.from, said.stamp.life);
+  router->MarkAuthenticated(said.from);
+  outbox->OnFrameFrom(said.from);
+  links.Met(said.from, said.stamp.run_id);
   NoteAddress();
 }
 
@@ -334,20 +335,20 @@ void PeerNetwork::Impl::SendSignsOfLife() {
 
 void PeerNetwork::Impl::NoteAddress() {
   auto& lives = addresses[said.from];
-  const auto same = [&](const auto& known) { return known.first == said.stamp.life; };
-  if (said.stamp.life == 0 || std::ranges::any_of(lives, same)) {
+  const auto same = [&](const auto& known) { return known.first == said.stamp.run_id; };
+  if (said.stamp.run_id == 0 || std::ranges::any_of(lives, same)) {
     return;
   }
   if (lives.size() >= kLivesWithAddress) {
     lives.erase(lives.begin());
   }
-  lives.emplace_back(said.stamp.life, router->source());
+  lives.emplace_back(said.stamp.run_id, router->source());
 }
 
 std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
   Result<PeerBody> body = peer_decoder.Next();
   if (!body.ok()) {
-    const system::LogPeer about{said.from};
+    const system::ScopedLogPeers about{said.from};
     Drop("dropped a message of node " + std::to_string(said.from) + ": " + body.status().message());
     return std::nullopt;
   }
@@ -360,7 +361,8 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
     AnswerAsk(*ask);
     return std::nullopt;
   }
-  if (std::holds_alternative<Echo>(taken) || links.IsCut(said.from) || !outbox->Knows(said.from)) {
+  if (std::holds_alternative<Echo>(taken) || links.IsCut(said.from) ||
+      !outbox->HasPeer(said.from)) {
     return std::nullopt;
   }
   if (const auto* why = std::get_if<Unheeded>(&taken)) {
@@ -377,7 +379,7 @@ std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {
 }
 
 void PeerNetwork::Impl::HearFault(NodeId peer, const LinkFault& fault) {
-  const system::LogPeer about{peer};
+  const system::ScopedLogPeers about{peer};
   if (!options.allow_faults) {
     Drop("node " + std::to_string(peer) +
          " asks to cut or restore its link to this node, whose cluster file does not allow faults");
@@ -393,7 +395,7 @@ void PeerNetwork::Impl::HearFault(NodeId peer, const LinkFault& fault) {
 
 void PeerNetwork::Impl::SetLink(NodeId peer, bool cut) {
   links.Set(peer, cut);
-  outbox->Announce(peer);
+  outbox->AnnounceLinkFault(peer);
 }
 
 Result<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(PeerNetworkOptions options) {
@@ -412,14 +414,14 @@ int PeerNetwork::descriptor() const { return impl_->sockets->descriptor(); }
 bool PeerNetwork::MayReceive() {
   return impl_->peer_decoder.left() > 0 || impl_->router->MayReceive();
 }
-void PeerNetwork::Look() { impl_->sockets->Look(); }
-void PeerNetwork::Flush() { impl_->outbox->Look(); }
-void PeerNetwork::Tend() {
-  impl_->router->Tend(Router::Handshakes::kJudge);
-  impl_->outbox->Look();
-  impl_->outbox->Tend();
+void PeerNetwork::Poll() { impl_->sockets->Poll(); }
+void PeerNetwork::Flush() { impl_->outbox->Poll(); }
+void PeerNetwork::Tick() {
+  impl_->router->Tick(Router::HandshakePolicy::kAuthenticate);
+  impl_->outbox->Poll();
+  impl_->outbox->Tick();
   if (impl_->farewells->busy()) {
-    impl_->farewells->Tend(impl_->OwnHeader());
+    impl_->farewells->Tick(impl_->OwnHeader());
   }
 }
 
@@ -430,30 +432,32 @@ std::map<NodeId, Micros> PeerNetwork::SlowSenders(Micros now) {
 }
 
 void PeerNetwork::StayAlive() {
-  Look();
-  impl_->router->Tend(Router::Handshakes::kKeepWaiting);
-  impl_->outbox->Look();
+  Poll();
+  impl_->router->Tick(Router::HandshakePolicy::kKeepWaiting);
+  impl_->outbox->Poll();
   impl_->SendSignsOfLife();
 }
 
 void PeerNetwork::StayPaused() {
-  Look();
-  impl_->router->Tend(Router::Handshakes::kRefuse);
-  impl_->outbox->Look();
+  Poll();
+  impl_->router->Tick(Router::HandshakePolicy::kRefuse);
+  impl_->outbox->Poll();
 }
 
 void PeerNetwork::Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
-                       const std::function<replica::Seen(NodeId)>& seen_of) {
+                       const std::function<replica::SeenStamp(NodeId)>& seen_of) {
   impl_->outbox->Send(messages, stamp, seen_of);
 }
 
 void PeerNetwork::Send(const replica::Outbound& message, const replica::Stamp& stamp,
-                       const replica::Seen& seen) {
+                       const replica::SeenStamp& seen) {
   Send({&message, 1}, stamp, [&](NodeId) { return seen; });
 }
 
 const std::vector<NodeId>& PeerNetwork::peers() const { return impl_->dialled; }
-std::size_t PeerNetwork::AnswerRoom(NodeId peer) const { return impl_->outbox->AnswerRoom(peer); }
+std::size_t PeerNetwork::AnswerRoom(NodeId peer) const {
+  return impl_->outbox->AnswerCapacity(peer);
+}
 bool PeerNetwork::HasBlocksInTransit(NodeId peer) const {
   return impl_->outbox->HasBlocksInTransit(peer);
 }
@@ -503,7 +507,7 @@ std::string PeerNetwork::AddressOf(NodeId node, std::uint64_t life) const {
 }
 
 void PeerNetwork::TellReplaced(NodeId node, Incarnation incarnation) {
-  impl_->outbox->Tell(node, {.replaced = incarnation});
+  impl_->outbox->SendRejection(node, {.replaced = incarnation});
 }
 bool PeerNetwork::TakeReplaced() { return std::exchange(impl_->replaced, false); }
 Slot PeerNetwork::TakeRemoved() { return std::exchange(impl_->removed_at, 0); }
@@ -512,7 +516,7 @@ Traffic PeerNetwork::traffic() const {
   return impl_->router->traffic() += impl_->outbox->traffic();
 }
 PeerTraffic PeerNetwork::TrafficWith(NodeId peer) const {
-  const Outbox::Sent sent = impl_->outbox->SentTo(peer);
+  const Outbox::SendStats sent = impl_->outbox->StatsFor(peer);
   return {.sent = sent.bytes, .received = impl_->received[peer], .unsent = sent.unsent};
 }
 std::uint64_t PeerNetwork::dropped() const { return impl_->dropped; }

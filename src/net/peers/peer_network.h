@@ -16,7 +16,7 @@
 // file may be its own, and then its log must name it.
 //
 // The peers, their addresses and their keys may change at any time; that disturbs no other link. A node
-// that the chain has removed is refused, and told so (farewells.h).
+// that the chain has removed is refused, and told so (removal_notifier.h).
 //
 // Links: failLink drops the traffic between this node and a peer in both directions, directly above
 // the socket and below the replica. A message that passes a cut link tells the other end as soon as
@@ -82,8 +82,8 @@ class PeerNetwork final : public Port {
 
   [[nodiscard]] int descriptor() const override;
   [[nodiscard]] bool MayReceive() override;
-  void Look() override;
-  void Tend() override;
+  void Poll() override;
+  void Tick() override;
   void StayAlive() override;
   void Flush() override;
   /// Takes the place of all other calls while the node is paused: refuses new connections, and takes
@@ -101,9 +101,9 @@ class PeerNetwork final : public Port {
   /// Sends messages in order; the messages to one peer share as few frames as their size allows.
   /// Every frame carries `stamp` and what `seen_of` returns for the receiver (R7).
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
-            const std::function<replica::Seen(NodeId)>& seen_of);
+            const std::function<replica::SeenStamp(NodeId)>& seen_of);
   void Send(const replica::Outbound& message, const replica::Stamp& stamp,
-            const replica::Seen& seen);
+            const replica::SeenStamp& seen);
   /// The peers that have an address, ascending.
   [[nodiscard]] const std::vector<NodeId>& peers() const;
   /// Replaces PeerNetworkOptions::peers. Only the connections of addresses and keys that are gone close.

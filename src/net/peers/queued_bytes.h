@@ -22,8 +22,8 @@ class QueuedBytes {
 
  private:
   using Count = std::shared_ptr<std::atomic<std::size_t>>;
-  struct Piece;
-  static void Release(void* data, void* piece);
+  struct Allocation;
+  static void Release(void* data, void* allocation);
 
   Count count_ = std::make_shared<std::atomic<std::size_t>>(0);
 };

@@ -16,13 +16,13 @@ namespace cairn::net {
 namespace {
 
 // These bound the work of one call.
-constexpr int kEventsATend = 1024;
-constexpr int kPartsAReceive = 1024;
-constexpr auto kWeighEvery = std::chrono::milliseconds(10);
+constexpr int kMaxEventsPerTick = 1024;
+constexpr int kMaxSkippedPartsPerCall = 1024;
+constexpr auto kByteCheckInterval = std::chrono::milliseconds(10);
 // Applies per connection. Each frame is an echo or a refusal, of a few hundred bytes.
-constexpr int kFramesBack = 256;
+constexpr int kMaxQueuedReplyFrames = 256;
 
-Status NoRouter(const zmq::error_t& error) {
+Status RouterError(const zmq::error_t& error) {
   return Status::Other(std::string("can't open a ZeroMQ socket for peer_port: ") + error.what() +
                        "; too many files may be open");
 }
@@ -31,35 +31,37 @@ Status NoRouter(const zmq::error_t& error) {
 
 Result<std::unique_ptr<Router>> Router::Open(SocketSet* sockets, const std::string& host,
                                              std::uint16_t port,
-                                             std::function<void(const std::string&)> dropped,
-                                             ZapHandler::Denied denied) {
-  const Result<int> listening = ListenAt(host, port, "peer_port");
-  CAIRN_RETURN_IF_ERROR(listening.status());
+                                             std::function<void(const std::string&)> on_drop,
+                                             ZapHandler::DeniedCallback on_denied) {
+  const Result<int> listen_fd = ListenAt(host, port, "peer_port");
+  CAIRN_RETURN_IF_ERROR(listen_fd.status());
   try {
     return std::unique_ptr<Router>(
-        new Router(sockets, listening.value(), port, std::move(dropped), std::move(denied)));
+        new Router(sockets, listen_fd.value(), port, std::move(on_drop), std::move(on_denied)));
   } catch (const zmq::error_t& error) {
-    ::close(listening.value());
-    return NoRouter(error);
+    ::close(listen_fd.value());
+    return RouterError(error);
   }
 }
 
-Router::Router(SocketSet* sockets, int listening, std::uint16_t port,
-               std::function<void(const std::string&)> dropped, ZapHandler::Denied denied)
+Router::Router(SocketSet* sockets, int listen_fd, std::uint16_t port,
+               std::function<void(const std::string&)> on_drop,
+               ZapHandler::DeniedCallback on_denied)
     : sockets_(sockets),
-      listening_(listening),
+      listen_fd_(listen_fd),
       port_(port),
-      dropped_(std::move(dropped)),
-      denied_(std::move(denied)),
-      handler_(sockets, denied_),
-      visitors_(port) {}
+      on_drop_(std::move(on_drop)),
+      on_denied_(std::move(on_denied)),
+      handler_(sockets, on_denied_),
+      connections_(port) {}
 
-Router::~Router() { ::close(listening_); }
+Router::~Router() { ::close(listen_fd_); }
 
 Status Router::SetKeys(const std::optional<Keys>& keys) {
-  handler_.Admit(keys ? std::optional(keys->owners) : std::nullopt);
+  handler_.SetAdmittedKeys(keys ? std::optional(keys->owners) : std::nullopt);
   if (socket_ && keys.has_value() == secret_.has_value()) {
-    visitors_.Expel([this](std::string_view each) { return handler_.OwnerOf(each) != 0; });
+    connections_.DisconnectRevoked(
+        [this](std::string_view each) { return handler_.OwnerOf(each) != 0; });
     return Status::Ok();
   }
   secret_ = keys ? std::optional(keys->own) : std::nullopt;
@@ -68,18 +70,18 @@ Status Router::SetKeys(const std::optional<Keys>& keys) {
 
 Status Router::Listen() {
   socket_.reset();
-  visitors_ = Visitors(port_);
+  connections_ = ConnectionTracker(port_);
   handshake_failed_ = skipping_ = false;
-  const int duplicate = ::fcntl(listening_, F_DUPFD_CLOEXEC, 0);
+  const int duplicate = ::fcntl(listen_fd_, F_DUPFD_CLOEXEC, 0);
   if (duplicate < 0) {
-    return NoRouter(zmq::error_t());
+    return RouterError(zmq::error_t());
   }
   try {
     // ROUTER_HANDOVER stays off, because it stops the input of a connection that remains open.
     constexpr int kEvents =
         ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED;
     zmq::socket_t& socket = socket_.emplace(sockets_, zmq::socket_type::router, kEvents).get();
-    socket.set(zmq::sockopt::sndhwm, kFramesBack);
+    socket.set(zmq::sockopt::sndhwm, kMaxQueuedReplyFrames);
     socket.set(zmq::sockopt::maxmsgsize,
                static_cast<std::int64_t>(kFramePartBytes + (secret_ ? kSealBytes : 0)));
     socket.set(zmq::sockopt::zap_domain, "cairn");
@@ -94,22 +96,23 @@ Status Router::Listen() {
   } catch (const zmq::error_t& error) {
     socket_.reset();
     ::close(duplicate);
-    return NoRouter(error);
+    return RouterError(error);
   }
 }
 
-void Router::Tend(Handshakes handshakes) {
+void Router::Tick(HandshakePolicy policy) {
   if (!socket_ && !Listen().ok()) {
     return;
   }
   // Events come first, so that a connection is tracked before it is admitted and can send a frame.
-  FollowConnections();
-  if (handshakes != Handshakes::kKeepWaiting) {
-    handler_.Answer([&] { return handshakes == Handshakes::kRefuse || MayBeAnotherUser(); });
+  ProcessEvents();
+  if (policy != HandshakePolicy::kKeepWaiting) {
+    handler_.HandleRequests(
+        [&] { return policy == HandshakePolicy::kRefuse || MayBeAnotherUser(); });
   }
-  if (const Clock::time_point now = Clock::now(); now - weighed_at_ >= kWeighEvery) {
-    weighed_at_ = now;
-    visitors_.Weigh();
+  if (const Clock::time_point now = Clock::now(); now - last_byte_check_ >= kByteCheckInterval) {
+    last_byte_check_ = now;
+    connections_.EnforceByteLimit();
   }
 }
 
@@ -122,34 +125,34 @@ bool Router::MayBeAnotherUser() {
     return false;
   }
   socket_->ExpectEvents();
-  return !FollowConnections() || visitors_.has_rejected();
+  return !ProcessEvents() || connections_.has_rejected();
 }
 
 void Router::CheckUser(int fd) {
   const Status user = checks_users_ && !secret_ ? CheckLocalUser(fd) : Status::Ok();
   if (!user.ok()) {
-    visitors_.Reject(fd);
+    connections_.Reject(fd);
   }
   if (user.code() == Code::kDenied) {
-    dropped_("refused a connection to the peer port: " + user.message());
+    on_drop_("refused a connection to the peer port: " + user.message());
   }
 }
 
-bool Router::FollowConnections() {
-  for (int i = 0; i < kEventsATend && socket_; ++i) {
+bool Router::ProcessEvents() {
+  for (int i = 0; i < kMaxEventsPerTick && socket_; ++i) {
     const std::optional<ConnectionEvent> event = socket_->NextEvent();
     if (!event) {
       return true;
     }
     const auto fd = static_cast<int>(event->value);
     if (event->kind == ZMQ_EVENT_ACCEPTED) {
-      visitors_.Accepted(fd);
+      connections_.OnAccepted(fd);
       CheckUser(fd);
     } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
       if (handshake_failed_ && secret_) {
-        dropped_(DeniedText(visitors_.RemoteOf(fd), "peer port", std::nullopt));
+        on_drop_(DescribeDenial(connections_.RemoteOf(fd), "peer port", std::nullopt));
       }
-      visitors_.Closed(fd);
+      connections_.OnClosed(fd);
     }
     handshake_failed_ = event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
   }
@@ -174,34 +177,34 @@ bool Router::Receive() {
   }
   received_ += body().size();
   if (body_.more() && !joined_) {
-    dropped_("dropped a message to the peer port: it has the wrong number of frames");
+    on_drop_("dropped a message to the peer port: it has the wrong number of frames");
     return false;
   }
-  if (secret_ && proved() == 0) {
-    denied_(remote(), keys::ParsePublicKey(user()).value_or(keys::PublicKey{}));
+  if (secret_ && authenticated_node() == 0) {
+    on_denied_(remote(), keys::ParsePublicKey(user_id()).value_or(keys::PublicKey{}));
     return false;
   }
   return true;
 }
 
 void Router::SkipParts() {
-  for (int i = 0; i < kPartsAReceive && skipping_; ++i) {
+  for (int i = 0; i < kMaxSkippedPartsPerCall && skipping_; ++i) {
     skipping_ = socket_ && socket_->Receive(body_) && body_.more();
     received_ += body_.size();
   }
 }
 
-std::string_view Router::user() const {
+std::string_view Router::user_id() const {
   const char* const name = secret_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
   return name == nullptr ? "" : name;
 }
 
 std::string Router::remote() const {
   const char* const address = zmq_msg_gets(body_.handle(), "Peer-Address");
-  return address == nullptr ? visitors_.RemoteOf(connection()) : address;
+  return address == nullptr ? connections_.RemoteOf(connection_fd()) : address;
 }
 
-int Router::connection() const { return zmq_msg_get(body_.handle(), ZMQ_SRCFD); }
+int Router::connection_fd() const { return zmq_msg_get(body_.handle(), ZMQ_SRCFD); }
 
 void Router::Send(const std::string& to, zmq::message_t& frame) {
   zmq::message_t name(to);

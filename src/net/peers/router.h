@@ -15,8 +15,8 @@
 #include <string_view>
 
 #include "base/common/status.h"
+#include "net/peers/connection_tracker.h"
 #include "net/peers/socket_set.h"
-#include "net/peers/visitors.h"
 #include "net/peers/zap_handler.h"
 #include "net/wire/port.h"
 
@@ -34,8 +34,8 @@ class Router {
   /// `on_drop` gets a message for any other refusal. `sockets` must outlive the router.
   static Result<std::unique_ptr<Router>> Open(SocketSet* sockets, const std::string& host,
                                               std::uint16_t port,
-                                              std::function<void(const std::string&)> dropped,
-                                              ZapHandler::Denied denied);
+                                              std::function<void(const std::string&)> on_drop,
+                                              ZapHandler::DeniedCallback on_denied);
   ~Router();
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;
@@ -50,9 +50,9 @@ class Router {
   void CheckUsers() { checks_users_ = true; }
 
   /// What Tick does with the handshakes that await this node's decision.
-  enum class Handshakes : std::uint8_t { kJudge, kKeepWaiting, kRefuse };
+  enum class HandshakePolicy : std::uint8_t { kAuthenticate, kKeepWaiting, kRefuse };
   /// Processes connection events and handshakes, and limits the unauthenticated connections.
-  void Tend(Handshakes handshakes);
+  void Tick(HandshakePolicy policy);
   /// Returns whether Tick or Receive may have work even without another signal.
   [[nodiscard]] bool MayReceive() const;
 
@@ -63,43 +63,45 @@ class Router {
   /// Returns the ROUTER's id for the sender's connection, for use with Send.
   [[nodiscard]] std::string from() const { return from_.to_string(); }
   /// Returns the node that owns the sender's key, or 0 if there is no key or it was revoked.
-  [[nodiscard]] NodeId proved() const { return handler_.OwnerOf(user()); }
+  [[nodiscard]] NodeId authenticated_node() const { return handler_.OwnerOf(user_id()); }
   /// These return the sender's "address" and "address:port", for log messages.
   [[nodiscard]] std::string remote() const;
-  [[nodiscard]] std::string source() const { return visitors_.SourceOf(connection()); }
+  [[nodiscard]] std::string source() const { return connections_.SourceOf(connection_fd()); }
   /// Records that the frame came from `node`, so that its connection counts as authenticated.
-  void Trust(NodeId node) { visitors_.Trust(connection(), user(), node); }
-  [[nodiscard]] auto SlowSenders(Micros now) { return visitors_.SlowSenders(now); }
+  void MarkAuthenticated(NodeId node) {
+    connections_.MarkAuthenticated(connection_fd(), user_id(), node);
+  }
+  [[nodiscard]] auto SlowSenders(Micros now) { return connections_.SlowSenders(now); }
 
   /// Sends a frame back over a connection. The frame is lost if the connection is closed or full.
   void Send(const std::string& to, zmq::message_t& frame);
-  [[nodiscard]] Traffic traffic() const { return {received_, sent_, visitors_.count()}; }
+  [[nodiscard]] Traffic traffic() const { return {received_, sent_, connections_.count()}; }
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  Router(SocketSet* sockets, int listening, std::uint16_t port,
-         std::function<void(const std::string&)> dropped, ZapHandler::Denied denied);
+  Router(SocketSet* sockets, int listen_fd, std::uint16_t port,
+         std::function<void(const std::string&)> on_drop, ZapHandler::DeniedCallback on_denied);
   Status Listen();
   /// Returns false if more events may be waiting.
-  bool FollowConnections();
+  bool ProcessEvents();
   void CheckUser(int fd);
   bool MayBeAnotherUser();
   void SkipParts();
-  [[nodiscard]] int connection() const;
+  [[nodiscard]] int connection_fd() const;
   /// Returns the frame's User-Id, or "" if the link has no keys.
-  [[nodiscard]] std::string_view user() const;
+  [[nodiscard]] std::string_view user_id() const;
 
   SocketSet* sockets_;
-  int listening_;  // Each ROUTER gets a duplicate, so the port stays bound between ROUTERs.
+  int listen_fd_;  // Each ROUTER gets a duplicate, so the port stays bound between ROUTERs.
   std::uint16_t port_;
-  std::function<void(const std::string&)> dropped_;
-  ZapHandler::Denied denied_;
+  std::function<void(const std::string&)> on_drop_;
+  ZapHandler::DeniedCallback on_denied_;
   ZapHandler handler_;
   std::optional<keys::SecretKey> secret_;
   std::optional<MonitoredSocket> socket_;
-  Visitors visitors_;
-  Clock::time_point weighed_at_;
+  ConnectionTracker connections_;
+  Clock::time_point last_byte_check_;
   bool checks_users_ = false;
   bool handshake_failed_ = false;  // applies to the disconnect event that follows
   bool skipping_ = false;          // discarding the remaining parts of an invalid message

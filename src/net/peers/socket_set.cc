@@ -11,11 +11,11 @@ namespace cairn::net {
 namespace {
 
 // A node in a cluster of nine normally polls 35 sockets.
-constexpr int kSignalsALook = 64;
+constexpr int kMaxSignalsPerPoll = 64;
 // The kernel ends a connection whose data stays unacknowledged this long. The default is 15 min.
-constexpr int kUnacknowledgedMs = 5000;
+constexpr int kPeerAckTimeoutMs = 5000;
 // The idle time before the kernel's first keep-alive probe, and the interval between probes.
-constexpr int kProbeAfter = 2;
+constexpr int kPeerKeepAliveSeconds = 2;
 
 // No socket has ZMTP heartbeats or a limit on its receive queue. libzmq 4.3 hits an assertion if a
 // connection's input has stopped, the connection fails, and then a heartbeat is due. A heartbeat
@@ -25,10 +25,10 @@ zmq::socket_t NewTcpSocket(zmq::context_t& context, zmq::socket_type type) {
   socket.set(zmq::sockopt::linger, 0);
   socket.set(zmq::sockopt::rcvhwm, 0);
   socket.set(zmq::sockopt::handshake_ivl, kHandshakeMillis);
-  socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
+  socket.set(zmq::sockopt::tcp_maxrt, kPeerAckTimeoutMs);
   socket.set(zmq::sockopt::tcp_keepalive, 1);
-  socket.set(zmq::sockopt::tcp_keepalive_idle, kProbeAfter);
-  socket.set(zmq::sockopt::tcp_keepalive_intvl, kProbeAfter);
+  socket.set(zmq::sockopt::tcp_keepalive_idle, kPeerKeepAliveSeconds);
+  socket.set(zmq::sockopt::tcp_keepalive_intvl, kPeerKeepAliveSeconds);
   return socket;
 }
 
@@ -51,9 +51,9 @@ SocketSet::SocketSet() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
 
 SocketSet::~SocketSet() { ::close(epoll_); }
 
-void SocketSet::Look() const {
-  std::array<epoll_event, kSignalsALook> signals;
-  const int count = ::epoll_wait(epoll_, signals.data(), kSignalsALook, 0);
+void SocketSet::Poll() const {
+  std::array<epoll_event, kMaxSignalsPerPoll> signals;
+  const int count = ::epoll_wait(epoll_, signals.data(), kMaxSignalsPerPoll, 0);
   for (int i = 0; i < count; ++i) {
     static_cast<PolledSocket*>(signals[static_cast<std::size_t>(i)].data.ptr)->signalled_ = true;
   }

@@ -24,7 +24,7 @@ class SocketSet {
   /// Returns a descriptor that is readable while any socket is signalling.
   [[nodiscard]] int descriptor() const { return epoll_; }
   /// Marks the sockets that are signalling. Does not block.
-  void Look() const;
+  void Poll() const;
   [[nodiscard]] zmq::context_t& context() { return context_; }
 
  private:

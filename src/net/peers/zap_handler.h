@@ -22,27 +22,27 @@ class ZapHandler {
  public:
   using Owners = std::map<keys::PublicKey, NodeId>;
   /// Gets the IP address and the authenticated key of a refused connection.
-  using Denied = std::function<void(const std::string& remote, const keys::PublicKey& key)>;
+  using DeniedCallback = std::function<void(const std::string& remote, const keys::PublicKey& key)>;
 
   /// Throws zmq::error_t. A SocketSet can have only one handler.
-  ZapHandler(SocketSet* sockets, Denied denied);
+  ZapHandler(SocketSet* sockets, DeniedCallback on_denied);
 
   /// Admits only these keys from now on; nullopt admits everybody.
-  void Admit(const std::optional<Owners>& owners);
+  void SetAdmittedKeys(const std::optional<Owners>& owners);
   /// Returns the node whose key has this User-Id, or 0 if the key is not admitted.
   [[nodiscard]] NodeId OwnerOf(std::string_view user) const;
   [[nodiscard]] bool MayReceive() const { return socket_.MayReceive(); }
   /// Answers a bounded number of requests. Calls `should_refuse` after receiving each request, and
   /// silently refuses the request if the result is true.
-  void Answer(const std::function<bool()>& is_closed);
+  void HandleRequests(const std::function<bool()>& should_refuse);
 
  private:
   /// Returns the User-Id, or nullopt if the connection is refused.
-  [[nodiscard]] std::optional<std::string> Judge(const std::string& address,
-                                                 const std::string& credential) const;
+  [[nodiscard]] std::optional<std::string> Authenticate(const std::string& address,
+                                                        const std::string& credential) const;
 
   PolledSocket socket_;
-  Denied denied_;
+  DeniedCallback on_denied_;
   bool admits_all_ = false;
   std::map<std::string, NodeId, std::less<>> owners_;  // by User-Id
 };

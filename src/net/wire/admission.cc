@@ -2,10 +2,10 @@
 
 namespace cairn::net {
 
-std::string DeniedText(const std::string& remote, const std::string& port,
-                       const std::optional<keys::PublicKey>& key) {
+std::string DescribeDenial(const std::string& remote, const std::string& port,
+                           const std::optional<keys::PublicKey>& key) {
   return "refused a connection from " + remote + " to the " + port + ": " +
-         (key ? "its key " + key->Text() + " is not in the cluster file"
+         (key ? "its key " + key->ToBase64() + " is not in the cluster file"
               : "it has no key, or takes this node's key for another one");
 }
 

@@ -15,12 +15,12 @@ struct Admission {
   std::set<keys::PublicKey> known;  ///< The admitted keys.
   bool plain = false;               ///< Also accepts links without keys.
   /// Sends an ERROR command to a refused client, which stops a ZeroMQ socket from retrying.
-  bool says_why = false;
+  bool sends_reason = false;
 };
 
 /// Returns the log line for a refused connection. `port` is a name such as "client port", and `key`
 /// is the key that the other side has proved, if any.
-[[nodiscard]] std::string DeniedText(const std::string& remote, const std::string& port,
-                                     const std::optional<keys::PublicKey>& key);
+[[nodiscard]] std::string DescribeDenial(const std::string& remote, const std::string& port,
+                                         const std::optional<keys::PublicKey>& key);
 
 }  // namespace cairn::net

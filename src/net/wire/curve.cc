@@ -35,13 +35,13 @@ std::string_view Text(const std::uint8_t* bytes, std::size_t size) {
 }
 
 /// `prefix` and `rest` have 24 bytes together.
-Nonce NonceOf(std::string_view prefix, std::string_view rest) {
+Nonce MakeNonce(std::string_view prefix, std::string_view rest) {
   Nonce nonce;
   std::copy(rest.begin(), rest.end(), std::copy(prefix.begin(), prefix.end(), nonce.begin()));
   return nonce;
 }
 
-std::string Number(std::uint64_t number) {
+std::string EncodeShortNonce(std::uint64_t number) {
   std::string bytes(kShortNonce, '\0');
   for (std::size_t i = kShortNonce; i > 0; number >>= 8) {
     bytes[--i] = static_cast<char>(number);
@@ -49,7 +49,7 @@ std::string Number(std::uint64_t number) {
   return bytes;
 }
 
-std::uint64_t NumberOf(std::string_view bytes) {
+std::uint64_t DecodeShortNonce(std::string_view bytes) {
   std::uint64_t number = 0;
   for (const char c : bytes) {
     number = number << 8 | static_cast<std::uint8_t>(c);
@@ -60,12 +60,12 @@ std::uint64_t NumberOf(std::string_view bytes) {
 }  // namespace
 
 void CurveServer::Seal(std::uint8_t* message, std::size_t bytes) {
-  const std::string number = Number(++sent_);
+  const std::string number = EncodeShortNonce(++sent_);
   std::uint8_t* const mac =
       std::ranges::copy(number, std::ranges::copy("\7MESSAGE"sv, message).out).out;
   std::uint8_t* const content = mac + kMac;
   crypto_box_detached_afternm(content, mac, content, bytes + 1,
-                              NonceOf("CurveZMQMESSAGES", number).data(), shared_.bytes.data());
+                              MakeNonce("CurveZMQMESSAGES", number).data(), shared_.bytes.data());
 }
 
 std::string_view CurveServer::Open(char* message, std::size_t size) {
@@ -77,13 +77,13 @@ std::string_view CurveServer::Open(char* message, std::size_t size) {
   auto* const mac = reinterpret_cast<std::uint8_t*>(message) + 8 + kShortNonce;
   std::uint8_t* const content = mac + kMac;
   const std::size_t bytes = size - (kSealBytes - 1);
-  if (NumberOf(number) <= received_ ||
+  if (DecodeShortNonce(number) <= received_ ||
       crypto_box_open_detached_afternm(content, content, mac, bytes,
-                                       NonceOf("CurveZMQMESSAGEC", number).data(),
+                                       MakeNonce("CurveZMQMESSAGEC", number).data(),
                                        shared_.bytes.data()) != 0) {
     return {};
   }
-  received_ = NumberOf(number);
+  received_ = DecodeShortNonce(number);
   return Text(content, bytes);
 }
 
@@ -91,16 +91,17 @@ std::string CurveServer::Welcome(std::string_view hello) {
   if (hello.size() != kHelloBytes || !hello.starts_with("\5HELLO\1"sv)) {
     return {};
   }
-  std::copy_n(hello.begin() + kHelloKey, client_.size(), client_.begin());
-  const Nonce nonce = NonceOf("CurveZMQHELLO---", hello.substr(kHelloNonce, kShortNonce));
+  std::copy_n(hello.begin() + kHelloKey, client_ephemeral_key_.size(),
+              client_ephemeral_key_.begin());
+  const Nonce nonce = MakeNonce("CurveZMQHELLO---", hello.substr(kHelloNonce, kShortNonce));
   std::array<std::uint8_t, kZeros> zeros;
   if (crypto_box_open_easy(zeros.data(), Bytes(hello) + kHelloBox, kZeros + kMac, nonce.data(),
-                           client_.data(), own_.secret.bytes.data()) != 0) {
+                           client_ephemeral_key_.data(), own_.secret.bytes.data()) != 0) {
     return {};
   }
   session_ = keys::NewLinkKeys();
-  if (crypto_box_beforenm(shared_.bytes.data(), client_.data(), session_.secret.bytes.data()) !=
-      0) {
+  if (crypto_box_beforenm(shared_.bytes.data(), client_ephemeral_key_.data(),
+                          session_.secret.bytes.data()) != 0) {
     return {};  // A weak client key would make the shared key predictable.
   }
   // The cookie is left empty, because this server keeps its state until INITIATE.
@@ -110,7 +111,7 @@ std::string CurveServer::Welcome(std::string_view hello) {
   randombytes_buf(random.data(), random.size());
   std::array<std::uint8_t, content.size() + kMac> box;
   if (crypto_box_easy(box.data(), content.data(), content.size(),
-                      NonceOf("WELCOME-", random).data(), client_.data(),
+                      MakeNonce("WELCOME-", random).data(), client_ephemeral_key_.data(),
                       own_.secret.bytes.data()) != 0) {
     return {};
   }
@@ -127,31 +128,31 @@ std::optional<keys::PublicKey> CurveServer::Identify(std::string_view initiate) 
   std::string content(box.size() - kMac, '\0');
   auto* const open = reinterpret_cast<std::uint8_t*>(content.data());
   if (crypto_box_open_easy_afternm(open, Bytes(box), box.size(),
-                                   NonceOf("CurveZMQINITIATE", number).data(),
+                                   MakeNonce("CurveZMQINITIATE", number).data(),
                                    shared_.bytes.data()) != 0) {
     return std::nullopt;
   }
-  received_ = NumberOf(number);
+  received_ = DecodeShortNonce(number);
   keys::PublicKey client;
   std::copy_n(open, client.bytes.size(), client.bytes.begin());
   // The vouch binds the client's permanent key to its ephemeral key and to this server, so that a
   // server can't impersonate its client elsewhere.
   std::array<std::uint8_t, 64> vouch;
-  const Nonce nonce = NonceOf("VOUCH---", Text(open + 32, kLongNonce));
-  const bool right =
+  const Nonce nonce = MakeNonce("VOUCH---", Text(open + 32, kLongNonce));
+  const bool is_valid =
       crypto_box_open_easy(vouch.data(), open + kVouchBox, vouch.size() + kMac, nonce.data(),
                            client.bytes.data(), session_.secret.bytes.data()) == 0 &&
-      std::equal(client_.begin(), client_.end(), vouch.begin()) &&
+      std::equal(client_ephemeral_key_.begin(), client_ephemeral_key_.end(), vouch.begin()) &&
       std::equal(own_.public_key.bytes.begin(), own_.public_key.bytes.end(), vouch.begin() + 32);
-  return right ? std::optional(client) : std::nullopt;
+  return is_valid ? std::optional(client) : std::nullopt;
 }
 
 std::string CurveServer::Ready(std::string_view metadata) {
-  const std::string number = Number(++sent_);
+  const std::string number = EncodeShortNonce(++sent_);
   std::string box(metadata.size() + kMac, '\0');
   const int sealed = crypto_box_easy_afternm(
       reinterpret_cast<std::uint8_t*>(box.data()), Bytes(metadata), metadata.size(),
-      NonceOf("CurveZMQREADY---", number).data(), shared_.bytes.data());
+      MakeNonce("CurveZMQREADY---", number).data(), shared_.bytes.data());
   return sealed == 0 ? "\5READY" + number + box : std::string();
 }
 

@@ -43,7 +43,7 @@ class CurveServer {
   // Each secret is a SecretKey, so that it is wiped when the connection ends.
   keys::LinkKeys own_;
   keys::LinkKeys session_;  // this side's ephemeral keys
-  std::array<std::uint8_t, 32> client_{};
+  std::array<std::uint8_t, 32> client_ephemeral_key_{};
   keys::SecretKey shared_;  // derived from both ephemeral keys
   std::uint64_t sent_ = 0;
   std::uint64_t received_ = 0;

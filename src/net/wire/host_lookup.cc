@@ -14,9 +14,9 @@
 namespace cairn::net {
 namespace {
 
-constexpr auto kLookAgainAfter = std::chrono::seconds(1);
+constexpr auto kHostLookupInterval = std::chrono::seconds(1);
 
-bool IsAddress(const std::string& host) {
+bool IsIpAddress(const std::string& host) {
   in6_addr any{};
   return ::inet_pton(AF_INET, host.c_str(), &any) == 1 ||
          ::inet_pton(AF_INET6, host.c_str(), &any) == 1;
@@ -24,7 +24,7 @@ bool IsAddress(const std::string& host) {
 
 }  // namespace
 
-struct HostLookup::Shared {
+struct HostLookup::SharedState {
   std::mutex mutex;
   std::condition_variable done;
   bool busy = false;
@@ -33,18 +33,20 @@ struct HostLookup::Shared {
 };
 
 HostLookup::HostLookup(std::string host)
-    : host_(std::move(host)), is_address_(IsAddress(host_)), shared_(std::make_shared<Shared>()) {}
+    : host_(std::move(host)),
+      is_address_(IsIpAddress(host_)),
+      shared_(std::make_shared<SharedState>()) {}
 
-Result<std::string> HostLookup::Address(std::chrono::milliseconds patience) {
+Result<std::string> HostLookup::Address(std::chrono::milliseconds timeout) {
   if (is_address_) {
     return host_;
   }
   const auto now = std::chrono::steady_clock::now();
   std::unique_lock lock(shared_->mutex);
-  if (!shared_->busy && now - began_ > kLookAgainAfter) {
-    began_ = now;
+  if (!shared_->busy && now - last_lookup_ > kHostLookupInterval) {
+    last_lookup_ = now;
     shared_->busy = Start();
-    shared_->done.wait_for(lock, patience, [this] { return !shared_->busy; });
+    shared_->done.wait_for(lock, timeout, [this] { return !shared_->busy; });
   }
   return shared_->found;
 }

@@ -16,20 +16,20 @@ class HostLookup {
 
   /// Returns the latest address, or the last error if no lookup has succeeded (kUnavailable during
   /// the first). Starts a new lookup if the last is over 1 s old, and waits up to `timeout` for it.
-  [[nodiscard]] Result<std::string> Address(std::chrono::milliseconds patience = {});
+  [[nodiscard]] Result<std::string> Address(std::chrono::milliseconds timeout = {});
   /// Returns whether the first lookup is in progress.
   [[nodiscard]] bool IsPending() const;
 
  private:
-  struct Shared;
+  struct SharedState;
 
   /// Starts the lookup thread. Returns false if no thread can be created.
   [[nodiscard]] bool Start() const;
 
   std::string host_;
   bool is_address_;
-  std::shared_ptr<Shared> shared_;  // shared with the lookup thread
-  std::chrono::steady_clock::time_point began_;
+  std::shared_ptr<SharedState> shared_;  // shared with the lookup thread
+  std::chrono::steady_clock::time_point last_lookup_;
 };
 
 }  // namespace cairn::net

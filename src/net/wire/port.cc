@@ -24,9 +24,9 @@ bool WaitFor(std::span<Port* const> ports, int timeout_ms, const std::vector<int
   CAIRN_CHECK(ready >= 0 || errno == EINTR, "the sockets are open while they are waited for");
   for (std::size_t i = 0; i < ports.size(); ++i) {
     if (ready > 0 && items[i].revents != 0) {
-      ports[i]->Look();
+      ports[i]->Poll();
     }
-    ports[i]->Tend();
+    ports[i]->Tick();
   }
   return ready > 0 &&
          std::any_of(items.begin() + static_cast<std::ptrdiff_t>(ports.size()), items.end(),

@@ -31,9 +31,9 @@ class Port {
   /// Returns whether a message may be available even though the descriptor is not readable.
   [[nodiscard]] virtual bool MayReceive() = 0;
   /// Processes the port's pending I/O events, without blocking.
-  virtual void Look() = 0;
+  virtual void Poll() = 0;
   /// Does periodic work, such as closing timed-out connections. Must be called regularly.
-  virtual void Tend() = 0;
+  virtual void Tick() = 0;
   /// Keeps the other sides from closing their connections while the loop is stalled. Another thread
   /// may call this as long as the loop calls no method of the port.
   virtual void StayAlive() = 0;

@@ -11,24 +11,24 @@ namespace cairn::net {
 class SocketReadiness {
  public:
   /// Call this after each check of the socket.
-  void Looked(bool found) { state_ = found ? State::kUnknown : State::kTells; }
+  void OnChecked(bool found) { state_ = found ? State::kUnknown : State::kArmed; }
   /// Call this after any other call on the socket.
-  void Disturbed() { state_ = State::kUnknown; }
+  void Invalidate() { state_ = State::kUnknown; }
   /// Returns whether the descriptor will signal the next message. If not, check the socket.
-  [[nodiscard]] bool tells() const { return state_ != State::kUnknown; }
+  [[nodiscard]] bool is_armed() const { return state_ != State::kUnknown; }
   /// Call this after a wait for the descriptor that began while is_armed() was true.
-  void Waited(bool readable) { state_ = readable ? State::kUnknown : State::kSilent; }
+  void OnWaited(bool readable) { state_ = readable ? State::kUnknown : State::kIdle; }
   /// Returns true once after a wait in which the descriptor did not signal: a check can be skipped.
-  [[nodiscard]] bool TakeSilence() {
-    const bool silent = state_ == State::kSilent;
-    if (silent) {
-      state_ = State::kTells;
+  [[nodiscard]] bool ConsumeIdle() {
+    const bool idle = state_ == State::kIdle;
+    if (idle) {
+      state_ = State::kArmed;
     }
-    return silent;
+    return idle;
   }
 
  private:
-  enum class State : std::uint8_t { kUnknown, kTells, kSilent };
+  enum class State : std::uint8_t { kUnknown, kArmed, kIdle };
   State state_ = State::kUnknown;
 };
 

@@ -18,13 +18,13 @@ namespace {
 
 // A thousand clients may connect at the same time.
 constexpr int kBacklog = 1024;
-constexpr int kKernelUnsent = 128 * 1024;
-constexpr int kAliveAfter = 5;
-constexpr int kAliveEvery = 2;
-constexpr int kAliveTries = 3;
-constexpr int kUnackedMs = 30'000;
+constexpr int kMaxKernelUnsentBytes = 128 * 1024;
+constexpr int kKeepAliveIdleSeconds = 5;
+constexpr int kKeepAliveIntervalSeconds = 2;
+constexpr int kKeepAliveProbes = 3;
+constexpr int kTcpAckTimeoutMs = 30'000;
 
-void Set(int fd, int level, int name, int value) {
+void SetSocketOption(int fd, int level, int name, int value) {
   (void)::setsockopt(fd, level, name, &value, sizeof value);
 }
 
@@ -33,7 +33,8 @@ struct FreeAddress {
 };
 
 // Returns null if `address` is not a numeric IP address.
-std::unique_ptr<addrinfo, FreeAddress> AddressOf(const std::string& address, std::uint16_t port) {
+std::unique_ptr<addrinfo, FreeAddress> ParseIpAddress(const std::string& address,
+                                                      std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
@@ -47,7 +48,7 @@ int NewSocket(const addrinfo& address) {
 }
 
 // Closes the socket, keeps errno, and returns -1.
-int Abandon(int fd) {
+int CloseAndFail(int fd) {
   const int error = errno;
   if (fd >= 0) {
     ::close(fd);
@@ -57,19 +58,19 @@ int Abandon(int fd) {
 }
 
 // Returns -1 and sets errno on failure.
-int Listening(const std::string& address, std::uint16_t port) {
-  const auto at = AddressOf(address, port);
+int OpenListeningSocket(const std::string& address, std::uint16_t port) {
+  const auto at = ParseIpAddress(address, port);
   if (at == nullptr) {
     errno = EADDRNOTAVAIL;
     return -1;
   }
   const int fd = NewSocket(*at);
   if (fd >= 0) {
-    Set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+    SetSocketOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   }
   const bool listens =
       fd >= 0 && ::bind(fd, at->ai_addr, at->ai_addrlen) == 0 && ::listen(fd, kBacklog) == 0;
-  return listens ? fd : Abandon(fd);
+  return listens ? fd : CloseAndFail(fd);
 }
 
 }  // namespace
@@ -77,7 +78,7 @@ int Listening(const std::string& address, std::uint16_t port) {
 Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::string& setting) {
   const Result<std::string> address = ResolveAddress(host);
   CAIRN_RETURN_IF_ERROR(address.status());
-  const int fd = Listening(address.value(), port);
+  const int fd = OpenListeningSocket(address.value(), port);
   if (fd < 0) {
     return Status::Other(BindFailure(Endpoint(address.value(), port), errno, setting));
   }
@@ -86,7 +87,7 @@ Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::str
 
 int StartConnection(const std::string& host, std::uint16_t port) {
   const Result<std::string> address = ResolveAddress(host);
-  const auto at = AddressOf(address.ok() ? address.value() : "", port);
+  const auto at = ParseIpAddress(address.ok() ? address.value() : "", port);
   const int fd = at == nullptr ? -1 : NewSocket(*at);
   if (fd >= 0) {
     (void)::connect(fd, at->ai_addr, at->ai_addrlen);
@@ -101,18 +102,20 @@ TcpCounters CountersOf(int fd) {
   return {info.tcpi_bytes_received, info.tcpi_bytes_acked, info.tcpi_rtt};
 }
 
-void QueueLittle(int fd) { Set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kKernelUnsent); }
-
-void TuneConnection(int fd) {
-  Set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  Set(fd, IPPROTO_TCP, TCP_KEEPIDLE, kAliveAfter);
-  Set(fd, IPPROTO_TCP, TCP_KEEPINTVL, kAliveEvery);
-  Set(fd, IPPROTO_TCP, TCP_KEEPCNT, kAliveTries);
-  Set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  Set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kUnackedMs);
+void LimitKernelSendQueue(int fd) {
+  SetSocketOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMaxKernelUnsentBytes);
 }
 
-std::string AddressText(const sockaddr_storage& address, socklen_t size) {
+void TuneConnection(int fd) {
+  SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, kKeepAliveIdleSeconds);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_KEEPINTVL, kKeepAliveIntervalSeconds);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_KEEPCNT, kKeepAliveProbes);
+  SetSocketOption(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kTcpAckTimeoutMs);
+}
+
+std::string FormatIpAddress(const sockaddr_storage& address, socklen_t size) {
   std::array<char, NI_MAXHOST> text{};
   const int error = ::getnameinfo(reinterpret_cast<const sockaddr*>(&address), size, text.data(),
                                   text.size(), nullptr, 0, NI_NUMERICHOST);
@@ -128,8 +131,8 @@ std::uint16_t PortOf(const sockaddr_storage& address) {
              : 0;
 }
 
-std::string EndpointText(const sockaddr_storage& address, socklen_t size) {
-  return AddressText(address, size) + ":" + std::to_string(PortOf(address));
+std::string FormatIpEndpoint(const sockaddr_storage& address, socklen_t size) {
+  return FormatIpAddress(address, size) + ":" + std::to_string(PortOf(address));
 }
 
 void RaiseFileLimit() {

@@ -30,13 +30,13 @@ struct TcpCounters {
 /// system has no counters, as under qemu-user.
 [[nodiscard]] TcpCounters CountersOf(int fd);
 /// Limits the unsent data in the kernel to 128 KiB, so that the caller can account for the rest.
-void QueueLittle(int fd);
+void LimitKernelSendQueue(int fd);
 /// Returns the port of an IP address, or 0 for an address of another family.
 [[nodiscard]] std::uint16_t PortOf(const sockaddr_storage& address);
 /// Returns the IP address in numeric form, or "an unknown address".
-[[nodiscard]] std::string AddressText(const sockaddr_storage& address, socklen_t size);
+[[nodiscard]] std::string FormatIpAddress(const sockaddr_storage& address, socklen_t size);
 /// Returns "address:port".
-[[nodiscard]] std::string EndpointText(const sockaddr_storage& address, socklen_t size);
+[[nodiscard]] std::string FormatIpEndpoint(const sockaddr_storage& address, socklen_t size);
 
 /// Raises this process's limit on open files as far as the system allows, because each connection
 /// needs a descriptor. Ignores failure.

@@ -19,56 +19,56 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int kEventsALook = 256;
+constexpr int kMaxEventsPerPoll = 256;
 // Bounds the work of one Receive if many connections have no complete message.
-constexpr int kLooksAReceive = 256;
+constexpr int kMaxStepsPerReceive = 256;
 // A connection may use this much even under memory pressure.
-constexpr std::size_t kFree = std::size_t{32} * 1024;
-constexpr auto kHandshake = 5s;
+constexpr std::size_t kGuaranteedBufferBytes = std::size_t{32} * 1024;
+constexpr auto kZmtpHandshakeTimeout = 5s;
 // Each reply takes about 0.1 ms of elliptic-curve arithmetic.
-constexpr std::size_t kAnswersATurn = 20;
+constexpr std::size_t kMaxHandshakeRepliesPerTurn = 20;
 // Each step of a transfer may take kStallTimeout, because a distant client may be slow. Under
 // memory pressure a slow connection hinders the others, so kPressureStallTimeout applies.
-constexpr std::size_t kStride = std::size_t{64} * 1024;
-constexpr auto kPatience = 30s;
-constexpr auto kShortPatience = 1s;
-constexpr auto kTendEvery = 100ms;
+constexpr std::size_t kProgressStepBytes = std::size_t{64} * 1024;
+constexpr auto kStallTimeout = 30s;
+constexpr auto kPressureStallTimeout = 1s;
+constexpr auto kSweepInterval = 100ms;
 
-constexpr int kAcceptsALook = 64;
+constexpr int kMaxAcceptsPerPoll = 64;
 // Above this limit, a new connection replaces an unauthenticated one whose grace period is over.
-constexpr std::size_t kMostStrangers = 1024;
-constexpr auto kNewFor = 1s;
+constexpr std::size_t kMaxUnauthenticatedClients = 1024;
+constexpr auto kHandshakeGracePeriod = 1s;
 
 // Bounds the work of one Poll, because sending copies the bytes.
-constexpr std::size_t kSendALook = std::size_t{4} << 20;
-constexpr auto kPingEvery = 500ms;
+constexpr std::size_t kMaxSendBytesPerPoll = std::size_t{4} << 20;
+constexpr auto kZmtpPingInterval = 500ms;
 // A client's pings wait behind its slow frame, and a proxy hides TCP's acknowledgements. So the
 // node confirms the frame's progress with enough PONGs for ConnectionWatch to count as progress.
-constexpr auto kConfirmEvery = 250ms;
+constexpr auto kConfirmInterval = 250ms;
 
 }  // namespace
 
-bool Listener::WatchSocket(int epoll, int fd, std::uint32_t events, Id id) {
+bool Listener::AddToEpoll(int epoll, int fd, std::uint32_t events, Id id) {
   epoll_event event{};
   event.events = events;
   event.data.u64 = id;
   return ::epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-void Listener::Progress::Moved(std::size_t count, Time now) {
+void Listener::Progress::Add(std::size_t count, Time now) {
   bytes += count;
-  if (bytes >= kStride) {
-    Begin(now);
+  if (bytes >= kProgressStepBytes) {
+    Reset(now);
   }
 }
 
-Result<std::unique_ptr<Listener>> Listener::Open(const Bounds& bounds, const std::string& host,
+Result<std::unique_ptr<Listener>> Listener::Open(const Limits& limits, const std::string& host,
                                                  std::uint16_t port, const std::string& setting) {
   const Result<int> listening = ListenAt(host, port, setting);
   CAIRN_RETURN_IF_ERROR(listening.status());
   const int socket = listening.value();
   const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
-  if (epoll < 0 || !WatchSocket(epoll, socket, EPOLLIN, 0)) {
+  if (epoll < 0 || !AddToEpoll(epoll, socket, EPOLLIN, 0)) {
     const int error = errno;
     ::close(socket);
     if (epoll >= 0) {
@@ -77,14 +77,14 @@ Result<std::unique_ptr<Listener>> Listener::Open(const Bounds& bounds, const std
     return Status::Other("can't watch " + setting + " " + std::to_string(port) + ": " +
                          std::strerror(error) + "; too many files may be open");
   }
-  return std::unique_ptr<Listener>(new Listener(bounds, socket, epoll));
+  return std::unique_ptr<Listener>(new Listener(limits, socket, epoll));
 }
 
-Listener::Listener(const Bounds& bounds, int socket, int epoll)
-    : bounds_(bounds),
+Listener::Listener(const Limits& limits, int socket, int epoll)
+    : limits_(limits),
       socket_(socket),
       epoll_(epoll),
-      last_look_(std::chrono::steady_clock::now()) {}
+      last_tick_(std::chrono::steady_clock::now()) {}
 
 Listener::~Listener() {
   for (const auto& [id, connection] : connections_) {
@@ -103,15 +103,15 @@ void Listener::SetAccepting(bool accepting) {
   (void)::epoll_ctl(epoll_, EPOLL_CTL_MOD, socket_, &event);
 }
 
-void Listener::Doom(Connection& connection) {
-  if (!connection.doomed) {
-    connection.doomed = true;
-    doomed_.push_back(connection.id);
+void Listener::ScheduleClose(Connection& connection) {
+  if (!connection.closing) {
+    connection.closing = true;
+    closing_.push_back(connection.id);
   }
 }
 
-void Listener::Bury() {
-  for (const Id id : std::exchange(doomed_, {})) {
+void Listener::CloseScheduled() {
+  for (const Id id : std::exchange(closing_, {})) {
     Close(id);
   }
 }
@@ -123,15 +123,15 @@ void Listener::Close(Id id) {
   }
   Connection& connection = *found->second;
   ::close(connection.fd);
-  strangers_.Remove(id, connection.remote);
-  held_ -= connection.in.capacity();
+  unauthenticated_.Remove(id, connection.remote);
+  input_bytes_ -= connection.input.capacity();
   unsent_ -= connection.unsent;
-  news_.push_back(id);
+  changed_.push_back(id);
   if (current_ == &connection) {
     current_ = nullptr;
   }
   connections_.erase(found);
-  FeedStarved();
+  ResumeStarved();
 }
 
 void Listener::CloseAllExcept(std::span<const Id> spared) {
@@ -144,10 +144,10 @@ void Listener::CloseAllExcept(std::span<const Id> spared) {
 
 // --- incoming data
 
-void Listener::Look() {
-  Bury();
-  std::array<epoll_event, kEventsALook> events;
-  const int count = ::epoll_wait(epoll_, events.data(), kEventsALook, 0);
+void Listener::Poll() {
+  CloseScheduled();
+  std::array<epoll_event, kMaxEventsPerPoll> events;
+  const int count = ::epoll_wait(epoll_, events.data(), kMaxEventsPerPoll, 0);
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     const std::uint64_t id = event.data.u64;  // copied, because epoll_event is packed
@@ -166,7 +166,8 @@ void Listener::Look() {
     }
     if ((event.events & (EPOLLIN | EPOLLRDHUP | EPOLLHUP)) != 0) {
       connection.readable = true;
-      connection.ends = connection.ends || (event.events & (EPOLLRDHUP | EPOLLHUP)) != 0;
+      connection.peer_closed =
+          connection.peer_closed || (event.events & (EPOLLRDHUP | EPOLLHUP)) != 0;
       Enqueue(connection);
     }
     if ((event.events & EPOLLOUT) != 0 && connection.blocked) {
@@ -174,7 +175,7 @@ void Listener::Look() {
       sending_.push_back(connection.id);
     }
   }
-  SendOn();
+  ResumeSending();
 }
 
 void Listener::Enqueue(Connection& connection) {
@@ -185,25 +186,25 @@ void Listener::Enqueue(Connection& connection) {
 }
 
 void Listener::EnqueueIfMore(Connection& connection) {
-  if (connection.readable || connection.in.held() > 0) {
+  if (connection.readable || connection.input.buffered() > 0) {
     Enqueue(connection);
   }
 }
 
-void Listener::Release(Connection& connection) {
-  const std::size_t before = connection.in.capacity();
-  connection.in.Release();
-  held_ -= before - connection.in.capacity();
-  if (before > kFree) {
-    FeedStarved();
+void Listener::ReleaseBuffer(Connection& connection) {
+  const std::size_t before = connection.input.capacity();
+  connection.input.Release();
+  input_bytes_ -= before - connection.input.capacity();
+  if (before > kGuaranteedBufferBytes) {
+    ResumeStarved();
   }
 }
 
-void Listener::FeedStarved() {
+void Listener::ResumeStarved() {
   for (const Id id : std::exchange(starved_, {})) {
     if (const auto found = connections_.find(id); found != connections_.end()) {
       found->second->starved = false;
-      found->second->coming.Begin(clock_);
+      found->second->read_progress.Reset(clock_);
       Enqueue(*found->second);
     }
   }
@@ -214,18 +215,18 @@ void Listener::Pause(Id id, bool paused) {
   if (found != connections_.end() && found->second->paused != paused) {
     found->second->paused = paused;
     if (!paused) {
-      found->second->coming.Begin(clock_);
+      found->second->read_progress.Reset(clock_);
       Enqueue(*found->second);
     }
   }
 }
 
-Listener::Next Listener::Receive() {
+Listener::ReceiveResult Listener::Receive() {
   if (Connection* last = std::exchange(current_, nullptr);
-      last != nullptr && last->in.held() == 0) {
-    Release(*last);
+      last != nullptr && last->input.buffered() == 0) {
+    ReleaseBuffer(*last);
   }
-  for (int looks = 0; looks < kLooksAReceive && !ready_.empty(); ++looks) {
+  for (int steps = 0; steps < kMaxStepsPerReceive && !ready_.empty(); ++steps) {
     const auto found = connections_.find(ready_.front());
     ready_.pop_front();
     if (found == connections_.end()) {
@@ -233,117 +234,119 @@ Listener::Next Listener::Receive() {
     }
     Connection& connection = *found->second;
     connection.queued = false;
-    if (connection.paused || connection.doomed) {
+    if (connection.paused || connection.closing) {
       continue;
     }
-    if (answers_ >= kAnswersATurn && !connection.in.open()) {
+    if (handshake_replies_ >= kMaxHandshakeRepliesPerTurn && !connection.input.open()) {
       connection.queued = true;
-      introductions_.push_back(connection.id);
+      deferred_handshakes_.push_back(connection.id);
       continue;
     }
-    const bool was_open = connection.in.open();
-    const ZmtpReader::Next next = connection.in.Take();
+    const bool was_open = connection.input.open();
+    const ZmtpReader::ParseResult next = connection.input.Parse();
     // Another user's connection stays unauthenticated, so that it never displaces a client.
-    if (!was_open && connection.in.open() && (connection.in.key() || connection.local_user.ok())) {
-      strangers_.Remove(connection.id, connection.remote);
+    if (!was_open && connection.input.open() &&
+        (connection.input.key() || connection.local_user.ok())) {
+      unauthenticated_.Remove(connection.id, connection.remote);
     }
     switch (next) {
-      case ZmtpReader::Next::kNothing:
+      case ZmtpReader::ParseResult::kIncomplete:
         if (connection.readable && Read(connection)) {
           connection.queued = true;
           ready_.push_front(connection.id);
         } else if (!connection.starved) {
-          Release(connection);
+          ReleaseBuffer(connection);
         }
         break;
-      case ZmtpReader::Next::kMessage:
-        connection.heard = connection.confirmed = clock_;
+      case ZmtpReader::ParseResult::kMessage:
+        connection.last_active = connection.confirmed_at = clock_;
         current_ = &connection;
         EnqueueIfMore(connection);
-        return Next::kMessage;
-      case ZmtpReader::Next::kRefused:
+        return ReceiveResult::kMessage;
+      case ZmtpReader::ParseResult::kRefused:
         current_ = &connection;
         EnqueueIfMore(connection);
-        return Next::kRefused;
-      case ZmtpReader::Next::kPing:
-        SendNow(connection, ZmtpPong(connection.in.body(), connection.in.curve()));
+        return ReceiveResult::kRefused;
+      case ZmtpReader::ParseResult::kPing:
+        SendControl(connection, ZmtpPong(connection.input.body(), connection.input.curve()));
         EnqueueIfMore(connection);
         break;
-      case ZmtpReader::Next::kAnswer:
-        ++answers_;
-        connection.heard = clock_;
-        SendNow(connection, connection.in.answer());
+      case ZmtpReader::ParseResult::kHandshakeReply:
+        ++handshake_replies_;
+        connection.last_active = clock_;
+        SendControl(connection, connection.input.handshake_reply());
         EnqueueIfMore(connection);
         break;
-      case ZmtpReader::Next::kDenied:
-        SendNow(connection, connection.in.answer());
-        Doom(connection);
+      case ZmtpReader::ParseResult::kDenied:
+        SendControl(connection, connection.input.handshake_reply());
+        ScheduleClose(connection);
         current_ = &connection;
-        return Next::kDenied;
-      case ZmtpReader::Next::kBroken:
+        return ReceiveResult::kDenied;
+      case ZmtpReader::ParseResult::kBroken:
         Close(connection.id);
         break;
     }
   }
-  return Next::kNone;
+  return ReceiveResult::kNone;
 }
 
 // Returns true if data was read.
 bool Listener::Read(Connection& connection) {
-  const std::size_t has = connection.in.capacity();
-  const std::size_t wants = connection.in.wanted();
-  if (wants > kFree && wants > has && held_ > 0 && held_ + wants - has > bounds_.most_held) {
+  const std::size_t capacity = connection.input.capacity();
+  const std::size_t required = connection.input.required_capacity();
+  if (required > kGuaranteedBufferBytes && required > capacity && input_bytes_ > 0 &&
+      input_bytes_ + required - capacity > limits_.max_input_bytes) {
     connection.starved = true;
     starved_.push_back(connection.id);
     return false;
   }
-  const std::span<char> room = connection.in.Room();
-  held_ += connection.in.capacity() - has;
-  const ssize_t count = ::recv(connection.fd, room.data(), room.size(), MSG_DONTWAIT);
+  const std::span<char> buffer = connection.input.PrepareBuffer();
+  input_bytes_ += connection.input.capacity() - capacity;
+  const ssize_t count = ::recv(connection.fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (count > 0) {
     const auto bytes = static_cast<std::size_t>(count);
     received_ += bytes;
-    if (connection.in.held() == 0) {
-      connection.coming.Begin(clock_);
-      connection.confirmed = clock_;
-    } else if (connection.in.open() && bytes >= kProgressBytes &&
-               clock_ - connection.confirmed >= kConfirmEvery) {
-      connection.confirmed = clock_;
+    if (connection.input.buffered() == 0) {
+      connection.read_progress.Reset(clock_);
+      connection.confirmed_at = clock_;
+    } else if (connection.input.open() && bytes >= kProgressBytes &&
+               clock_ - connection.confirmed_at >= kConfirmInterval) {
+      connection.confirmed_at = clock_;
       std::string pongs;
-      while (connection.out.empty() && pongs.size() < kProgressBytes) {
-        pongs += ZmtpPong("receiving", connection.in.curve());
+      while (connection.output.empty() && pongs.size() < kProgressBytes) {
+        pongs += ZmtpPong("receiving", connection.input.curve());
       }
-      SendNow(connection, pongs);
+      SendControl(connection, pongs);
     }
-    connection.in.Received(bytes);
-    connection.coming.Moved(bytes, clock_);
-    connection.readable = bytes == room.size() || connection.ends;
+    connection.input.OnReceived(bytes);
+    connection.read_progress.Add(bytes, clock_);
+    connection.readable = bytes == buffer.size() || connection.peer_closed;
     return true;
   }
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) {
     connection.readable = errno == EINTR;
   } else {
-    Doom(connection);
+    ScheduleClose(connection);
   }
   return false;
 }
 
 // --- timeouts
 
-void Listener::Tend() {
+void Listener::Tick() {
   const auto now = std::chrono::steady_clock::now();
-  clock_ += std::min<Time>(now - last_look_, kTendEvery);
-  last_look_ = now;
-  answers_ = 0;
-  for (const Id id : std::exchange(introductions_, {})) {
+  clock_ += std::min<Time>(now - last_tick_, kSweepInterval);
+  last_tick_ = now;
+  handshake_replies_ = 0;
+  for (const Id id : std::exchange(deferred_handshakes_, {})) {
     ready_.push_back(id);  // still marked as queued
   }
-  SendOn();
-  if (clock_ - last_tend_ < kTendEvery) {
+  ResumeSending();
+  if (clock_ - last_sweep_ < kSweepInterval) {
     return;
   }
-  last_tend_ = clock_;
-  Bury();
+  last_sweep_ = clock_;
+  CloseScheduled();
   if (!accepting_) {
     SetAccepting(true);
   }
@@ -351,37 +354,39 @@ void Listener::Tend() {
 }
 
 void Listener::CloseStalled() {
-  const bool short_of_in = held_ > bounds_.most_held / 2;
-  const bool short_of_out = unsent_ > bounds_.most_unsent / 2;
+  const bool input_pressure = input_bytes_ > limits_.max_input_bytes / 2;
+  const bool output_pressure = unsent_ > limits_.max_unsent_bytes / 2;
   for (const auto& [id, connection] : connections_) {
-    const bool comes = connection->in.held() > 0 && !connection->queued && !connection->paused &&
-                       !connection->starved;
-    const bool holds_much = connection->in.capacity() > kFree;
-    const Time coming = clock_ - connection->coming.since;
-    const Time going = clock_ - connection->going.since;
-    if ((!connection->in.open() && clock_ - connection->heard > kHandshake) ||
-        (comes && coming > (short_of_in && holds_much ? Time(kShortPatience) : Time(kPatience))) ||
+    const bool is_receiving = connection->input.buffered() > 0 && !connection->queued &&
+                              !connection->paused && !connection->starved;
+    const bool has_large_buffer = connection->input.capacity() > kGuaranteedBufferBytes;
+    const Time read_elapsed = clock_ - connection->read_progress.since;
+    const Time write_elapsed = clock_ - connection->write_progress.since;
+    if ((!connection->input.open() && clock_ - connection->last_active > kZmtpHandshakeTimeout) ||
+        (is_receiving &&
+         read_elapsed > (input_pressure && has_large_buffer ? Time(kPressureStallTimeout)
+                                                            : Time(kStallTimeout))) ||
         (connection->unsent > 0 &&
-         going > (short_of_out ? Time(kShortPatience) : Time(kPatience)))) {
-      Doom(*connection);
+         write_elapsed > (output_pressure ? Time(kPressureStallTimeout) : Time(kStallTimeout)))) {
+      ScheduleClose(*connection);
     }
   }
-  Bury();
+  CloseScheduled();
 }
 
 void Listener::Accept() {
-  for (int i = 0; i < kAcceptsALook; ++i) {
+  for (int i = 0; i < kMaxAcceptsPerPoll; ++i) {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     const int fd = ::accept4(socket_, reinterpret_cast<sockaddr*>(&address), &size,
                              SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (fd >= 0 && !MakeRoom()) {
+    if (fd >= 0 && !EvictIfFull()) {
       ::close(fd);  // The client will retry.
       SetAccepting(false);
       return;
     }
     if (fd >= 0) {
-      Admit(fd, AddressText(address, size));
+      Admit(fd, FormatIpAddress(address, size));
     } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
       SetAccepting(false);  // Otherwise the descriptor would stay readable.
       return;
@@ -391,17 +396,18 @@ void Listener::Accept() {
   }
 }
 
-bool Listener::MakeRoom() {
-  const bool full = connections_.size() >= bounds_.most_connections;
-  if (strangers_.count() > 0 && (full || strangers_.count() >= kMostStrangers)) {
-    const Id first = strangers_.First();
-    if (!full && clock_ - connections_.at(first)->heard < kNewFor) {
+bool Listener::EvictIfFull() {
+  const bool full = connections_.size() >= limits_.max_connections;
+  if (unauthenticated_.count() > 0 &&
+      (full || unauthenticated_.count() >= kMaxUnauthenticatedClients)) {
+    const Id first = unauthenticated_.NextToEvict();
+    if (!full && clock_ - connections_.at(first)->last_active < kHandshakeGracePeriod) {
       return false;
     }
     Close(first);
   } else if (full) {
     Close(std::ranges::min_element(connections_, {}, [](const auto& entry) {
-            return entry.second->heard;
+            return entry.second->last_active;
           })->first);
   }
   return true;
@@ -409,70 +415,70 @@ bool Listener::MakeRoom() {
 
 void Listener::Admit(int fd, std::string remote) {
   TuneConnection(fd);
-  QueueLittle(fd);
+  LimitKernelSendQueue(fd);
   const Id id = ++last_id_;
-  if (!WatchSocket(epoll_, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, id)) {
+  if (!AddToEpoll(epoll_, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, id)) {
     ::close(fd);
     return;
   }
   auto connection = std::make_unique<Connection>(
-      id, fd, std::move(remote), ZmtpReader(bounds_.max_frame_bytes, admission_), clock_);
+      id, fd, std::move(remote), ZmtpReader(limits_.max_frame_bytes, admission_), clock_);
   Connection& added = *connections_.emplace(id, std::move(connection)).first->second;
-  strangers_.Add(id, added.remote);
+  unauthenticated_.Add(id, added.remote);
   if (checks_users_ && (admission_ == nullptr || admission_->plain)) {
     added.local_user = CheckLocalUser(fd);
   }
-  SendNow(added, ZmtpGreeting(admission_ != nullptr));
+  SendControl(added, ZmtpGreeting(admission_ != nullptr));
 }
 
 void Listener::SetAdmission(std::shared_ptr<const Admission> admission) {
   admission_ = std::move(admission);
   for (const auto& [id, connection] : connections_) {
     if (!IsAdmitted(*connection)) {
-      Doom(*connection);
+      ScheduleClose(*connection);
     }
   }
-  Bury();
+  CloseScheduled();
 }
 
 bool Listener::IsAdmitted(Connection& connection) const {
-  if (!connection.in.open()) {
+  if (!connection.input.open()) {
     return false;  // Its handshake began under the old admission.
   }
-  const std::optional<keys::PublicKey>& key = connection.in.key();
+  const std::optional<keys::PublicKey>& key = connection.input.key();
   return key ? admission_ != nullptr && admission_->known.contains(*key)
              : admission_ == nullptr || admission_->plain;
 }
 
 bool Listener::Send(Id to, ZmtpFrame frame, bool delimited) {
   const auto found = connections_.find(to);
-  if (found == connections_.end() || found->second->doomed) {
+  if (found == connections_.end() || found->second->closing) {
     return false;
   }
   Connection& connection = *found->second;
-  const std::string_view bytes = frame.Close(delimited, connection.in.curve());
-  if (connection.out.empty()) {
-    connection.going.Begin(clock_);
+  const std::string_view bytes = frame.Finish(delimited, connection.input.curve());
+  if (connection.output.empty()) {
+    connection.write_progress.Reset(clock_);
   }
-  connection.out.push_back({std::move(frame), bytes});
+  connection.output.push_back({std::move(frame), bytes});
   connection.unsent += bytes.size();
   unsent_ += bytes.size();
-  if (connection.out.size() == 1) {
-    SendSome(connection);
+  if (connection.output.size() == 1) {
+    SendQueued(connection);
   }
   return true;
 }
 
-void Listener::SendSome(Connection& connection) {
-  while (!connection.out.empty()) {
-    Frame& next = connection.out.front();
+void Listener::SendQueued(Connection& connection) {
+  while (!connection.output.empty()) {
+    Frame& next = connection.output.front();
     const ssize_t count =
         ::send(connection.fd, next.rest.data(), next.rest.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     if (count < 0) {
       if (errno == EAGAIN) {
-        connection.blocked = connection.late = true;
+        connection.blocked = connection.was_blocked = true;
       } else if (errno != EINTR) {
-        Doom(connection);
+        ScheduleClose(connection);
         return;
       } else {
         continue;
@@ -481,42 +487,42 @@ void Listener::SendSome(Connection& connection) {
     }
     const auto bytes = static_cast<std::size_t>(count);
     sent_ += bytes;
-    connection.going.Moved(bytes, clock_);
+    connection.write_progress.Add(bytes, clock_);
     next.rest.remove_prefix(bytes);
     connection.unsent -= bytes;
     unsent_ -= bytes;
     if (next.rest.empty()) {
-      connection.out.pop_front();
+      connection.output.pop_front();
     }
   }
-  if (std::exchange(connection.late, false)) {
-    news_.push_back(connection.id);
+  if (std::exchange(connection.was_blocked, false)) {
+    changed_.push_back(connection.id);
   }
 }
 
-void Listener::SendNow(Connection& connection, std::string_view bytes) {
-  if (!connection.out.empty()) {
+void Listener::SendControl(Connection& connection, std::string_view bytes) {
+  if (!connection.output.empty()) {
     return;  // A frame may be half sent, and proves liveness anyway.
   }
   const ssize_t count =
       ::send(connection.fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   if (count >= 0 && static_cast<std::size_t>(count) != bytes.size()) {
-    Doom(connection);  // If even these few bytes don't fit, the connection is stuck.
+    ScheduleClose(connection);  // If even these few bytes don't fit, the connection is stuck.
   }
 }
 
 void Listener::StayAlive() {
   const auto now = std::chrono::steady_clock::now();
-  const bool pings = now - last_ping_ >= kPingEvery;
+  const bool pings = now - last_ping_ >= kZmtpPingInterval;
   last_ping_ = pings ? now : last_ping_;
   for (const auto& [id, connection] : connections_) {
-    if (connection->doomed) {
+    if (connection->closing) {
       continue;
     }
-    if (!connection->out.empty()) {
-      SendSome(*connection);
-    } else if (pings && connection->in.open()) {
-      SendNow(*connection, ZmtpPing(connection->in.curve()));
+    if (!connection->output.empty()) {
+      SendQueued(*connection);
+    } else if (pings && connection->input.open()) {
+      SendControl(*connection, ZmtpPing(connection->input.curve()));
     }
   }
 }
@@ -526,13 +532,13 @@ std::size_t Listener::unsent(Id to) const {
   return found == connections_.end() ? 0 : found->second->unsent;
 }
 
-void Listener::SendOn() {
+void Listener::ResumeSending() {
   const std::size_t before = unsent_;
-  while (!sending_.empty() && before - unsent_ < kSendALook) {
+  while (!sending_.empty() && before - unsent_ < kMaxSendBytesPerPoll) {
     const auto found = connections_.find(sending_.front());
     sending_.pop_front();
     if (found != connections_.end()) {
-      SendSome(*found->second);
+      SendQueued(*found->second);
     }
   }
 }

@@ -46,7 +46,7 @@ class ZmtpFrame {
   /// Returns the bytes to send, with a leading empty frame if `delimited`, encrypted by `curve` if
   /// that is not null. Requires: Allocate was called, and frames are sent in the order in which
   /// they are finished.
-  [[nodiscard]] std::string_view Close(bool delimited, CurveServer* curve = nullptr);
+  [[nodiscard]] std::string_view Finish(bool delimited, CurveServer* curve = nullptr);
 
  private:
   std::unique_ptr<std::uint8_t[]> memory_;
@@ -61,30 +61,30 @@ class ZmtpReader {
                       std::shared_ptr<const Admission> admission = nullptr)
       : max_frame_bytes_(max_frame_bytes), admission_(std::move(admission)) {}
 
-  enum class Next : std::uint8_t {
-    kNothing,  ///< More bytes are needed.
-    kMessage,  ///< body() and delimited() describe it until the next call of any function.
-    kRefused,  ///< A message had the wrong frames, and was dropped.
-    kPing,     ///< Answer it with ZmtpPong(body()).
-    kAnswer,   ///< Send handshake_reply() at once.
-    kDenied,   ///< Not admitted: send handshake_reply() and close. See key().
-    kBroken,   ///< This is not ZMTP, or a frame is too large. This state is final.
+  enum class ParseResult : std::uint8_t {
+    kIncomplete,      ///< More bytes are needed.
+    kMessage,         ///< body() and delimited() describe it until the next call of any function.
+    kRefused,         ///< A message had the wrong frames, and was dropped.
+    kPing,            ///< Answer it with ZmtpPong(body()).
+    kHandshakeReply,  ///< Send handshake_reply() at once.
+    kDenied,          ///< Not admitted: send handshake_reply() and close. See key().
+    kBroken,          ///< This is not ZMTP, or a frame is too large. This state is final.
   };
-  Next Take();
+  ParseResult Parse();
 
   /// Returns non-empty space for the next bytes. Call OnReceived right after reading into it.
-  std::span<char> Room();
-  void Received(std::size_t bytes) { end_ += bytes; }
+  std::span<char> PrepareBuffer();
+  void OnReceived(std::size_t bytes) { end_ += bytes; }
   /// Returns the capacity that the buffer will have after PrepareBuffer.
-  [[nodiscard]] std::size_t wanted() const { return wanted(capacity_); }
+  [[nodiscard]] std::size_t required_capacity() const { return required_capacity(capacity_); }
   /// Returns the number of bytes that were received and not yet consumed.
-  [[nodiscard]] std::size_t held() const { return end_ - begin_; }
+  [[nodiscard]] std::size_t buffered() const { return end_ - begin_; }
   [[nodiscard]] std::size_t capacity() const { return capacity_; }
   /// Frees the buffer if it is empty, and shrinks it if it is far too large.
   void Release();
   /// Returns whether the handshake is complete.
   [[nodiscard]] bool open() const { return state_ == State::kOpen; }
-  [[nodiscard]] const std::string& answer() const { return answer_; }
+  [[nodiscard]] const std::string& handshake_reply() const { return handshake_reply_; }
   /// Returns the key that the client has proved, or nullopt if it has none.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return key_; }
   /// Returns the cipher for outgoing frames, or null if the connection is not encrypted.
@@ -102,34 +102,34 @@ class ZmtpReader {
     kOpen,
     kBroken
   };
-  struct Head {
+  struct FrameHeader {
     std::size_t size = 0;  // 0 if the header is incomplete
     std::uint8_t flags = 0;
     std::uint64_t body = 0;
   };
   [[nodiscard]] std::string_view bytes() const { return {memory_.get() + begin_, end_ - begin_}; }
-  [[nodiscard]] Head HeadOf() const;
+  [[nodiscard]] FrameHeader PeekHeader() const;
   [[nodiscard]] bool is_sealed() const { return server_ != nullptr; }
-  [[nodiscard]] std::size_t most_bytes() const {
+  [[nodiscard]] std::size_t max_body_bytes() const {
     return max_frame_bytes_ + (is_sealed() ? kSealBytes : 0);
   }
-  [[nodiscard]] std::size_t wanted(std::size_t at_least) const;
-  void Move(std::size_t capacity);
-  Next Break();
-  Next TakeGreeting();
-  Next Greet(std::string_view mechanism);
-  Next TakeHello();
-  Next TakeInitiate();
-  Next Deny(std::string_view reason);
-  Next TakeFrame(std::uint8_t flags);
-  Next TakeCommand();
-  Next TakePart(bool more);
+  [[nodiscard]] std::size_t required_capacity(std::size_t at_least) const;
+  void Reallocate(std::size_t capacity);
+  ParseResult Fail();
+  ParseResult ParseGreeting();
+  ParseResult SelectMechanism(std::string_view mechanism);
+  ParseResult HandleHello();
+  ParseResult HandleInitiate();
+  ParseResult Deny(std::string_view reason);
+  ParseResult HandleFrame(std::uint8_t flags);
+  ParseResult HandleCommand();
+  ParseResult HandlePart(bool more);
 
   std::size_t max_frame_bytes_;
   std::shared_ptr<const Admission> admission_;
   std::unique_ptr<CurveServer> server_;  // null if the connection is not encrypted
   std::optional<keys::PublicKey> key_;
-  std::string answer_;
+  std::string handshake_reply_;
   State state_ = State::kGreeting;
   std::unique_ptr<char[]> memory_;
   std::size_t capacity_ = 0;

@@ -15,7 +15,7 @@
 #include "core/chain/block_format.h"
 #include "formats/backup/file_writer.h"
 #include "formats/backup/frame_reader.h"
-#include "storage/files/draft_file.h"
+#include "storage/files/atomic_file_writer.h"
 #include "storage/files/files.h"
 
 namespace cairn::node {
@@ -23,39 +23,39 @@ namespace {
 
 using ArchiveProgress = std::function<bool(std::size_t bytes)>;
 
-constexpr std::string_view kArchiveDraftEnding = ".new";
+constexpr std::string_view kArchiveDraftSuffix = ".new";
 
-Status ArchiveStopped() { return Status::Unavailable("the writing of the archive was stopped."); }
+Status ArchiveCancelled() { return Status::Unavailable("the writing of the archive was stopped."); }
 
 /// Deletes the drafts that no process has locked.
 void RemoveArchiveDrafts(const std::string& folder) {
-  const auto names = storage::ListFiles(folder, kArchiveDraftEnding);
+  const auto names = storage::ListFiles(folder, kArchiveDraftSuffix);
   for (std::string name : names.ok() ? names.value() : std::vector<std::string>()) {
-    name.resize(name.size() - kArchiveDraftEnding.size());
-    if (backup::SlotsOfArchive(name)) {
-      (void)storage::DraftFile::Begin(folder + "/" + name);
+    name.resize(name.size() - kArchiveDraftSuffix.size());
+    if (backup::ParseArchiveName(name)) {
+      (void)storage::AtomicFileWriter::Create(folder + "/" + name);
     }
   }
 }
 
-Result<backup::Start> StartOfArchive(const storage::Ledger& ledger, Slot last) {
+Result<backup::StartFrame> MakeArchiveStart(const storage::Ledger& ledger, Slot last) {
   const Result<BlockPtr> genesis = ledger.ReadDecided(0);
-  const Result<BlockPtr> formed = genesis.ok() ? ledger.ReadDecided(1) : genesis;
-  const Result<BlockPtr> below = formed.ok() ? ledger.ReadDecided(ledger.base()) : formed;
-  const auto cluster = below.ok() ? chain::ReadGenesis(*genesis.value()) : below.status();
+  const Result<BlockPtr> block_1 = genesis.ok() ? ledger.ReadDecided(1) : genesis;
+  const Result<BlockPtr> base_block = block_1.ok() ? ledger.ReadDecided(ledger.base()) : block_1;
+  const auto cluster = base_block.ok() ? chain::ReadGenesis(*genesis.value()) : base_block.status();
   CAIRN_RETURN_IF_ERROR(cluster.status());
-  const Slot base = below.value()->slot();
-  return backup::Start{.name = cluster->name,
-                       .formed = formed.value()->hash,
-                       .first = base == 0 ? 0 : base + 1,
-                       .parent = base == 0 ? Hash() : below.value()->hash,
-                       .last = last,
-                       .is_archive = true};
+  const Slot base = base_block.value()->slot();
+  return backup::StartFrame{.name = cluster->name,
+                            .form_block_hash = block_1.value()->hash,
+                            .first = base == 0 ? 0 : base + 1,
+                            .parent = base == 0 ? Hash() : base_block.value()->hash,
+                            .last = last,
+                            .is_archive = true};
 }
 
 /// Returns kIntegrity unless the file is intact, matches `start` and ends with the block `newest`.
-Status CheckArchiveFile(const std::string& path, const backup::Start& start, const Hash& newest,
-                        const ArchiveProgress& goes_on) {
+Status CheckArchiveFile(const std::string& path, const backup::StartFrame& start,
+                        const Hash& newest, const ArchiveProgress& on_progress) {
   const storage::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!file.valid()) {
     return storage::SystemError("open", path, errno);
@@ -66,7 +66,7 @@ Status CheckArchiveFile(const std::string& path, const backup::Start& start, con
       return storage::SystemError("read", path, errno);
     }
     const auto bytes = static_cast<std::size_t>(count);
-    return goes_on(bytes) ? Result<std::size_t>(bytes) : ArchiveStopped();
+    return on_progress(bytes) ? Result<std::size_t>(bytes) : ArchiveCancelled();
   };
   const Result<backup::FileEnd> end = backup::ReadFileEnd({path, read}, [](std::uint64_t) {});
   if (end.ok() ? end->start == start && end->hash == newest
@@ -78,16 +78,16 @@ Status CheckArchiveFile(const std::string& path, const backup::Start& start, con
 }
 
 /// The archive may share a disk with the ledger, so it must never fill that disk.
-Status CheckArchiveRoom(const std::string& folder) {
-  std::error_code unknown;
-  return std::filesystem::space(folder, unknown).available >= kDiskFloorBytes
+Status CheckArchiveFreeSpace(const std::string& folder) {
+  std::error_code error;
+  return std::filesystem::space(folder, error).available >= kDiskFloorBytes
              ? Status::Ok()
              : Status::Other("the disk of the archive " + folder + " has less than " +
                              std::to_string(kDiskFloorBytes >> 20) +
                              " MiB free. Free some space there, or move archive files away.");
 }
 
-Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,
+Status CopyToArchive(const storage::Ledger& ledger, const backup::StartFrame& start,
                      const backup::Sink& sink) {
   backup::FileWriter writer(sink, start);
   Hash parent = start.parent;
@@ -106,14 +106,14 @@ Status CopyToArchive(const storage::Ledger& ledger, const backup::Start& start,
 
 }  // namespace
 
-Status CheckArchive(const std::string& folder) {
-  const std::string place = storage::AbsolutePath(folder);
-  Status status = storage::MakeDirectories(place);
+Status PrepareArchiveFolder(const std::string& folder) {
+  const std::string directory = storage::AbsolutePath(folder);
+  Status status = storage::MakeDirectories(directory);
   if (status.ok()) {
     // The name is random, because nodes in containers can have equal process IDs. It is not an
     // archive name, so RemoveArchiveDrafts on another node leaves the draft alone.
     const std::string name = "trial-" + std::to_string(system::RandomBits());
-    const auto draft = storage::DraftFile::Begin(place + "/" + name);
+    const auto draft = storage::AtomicFileWriter::Create(directory + "/" + name);
     status = draft.ok() ? draft.value()->Append(backup::kMagic) : draft.status();
   }
   return status.ok() ? status
@@ -122,25 +122,27 @@ Status CheckArchive(const std::string& folder) {
 }
 
 Status WriteArchive(const std::string& folder, const storage::Ledger& ledger, Slot last,
-                    const ArchiveProgress& goes_on) {
-  const Result<backup::Start> start = StartOfArchive(ledger, last);
+                    const ArchiveProgress& on_progress) {
+  const Result<backup::StartFrame> start = MakeArchiveStart(ledger, last);
   const Result<BlockPtr> newest = start.ok() ? ledger.ReadDecided(last) : start.status();
   CAIRN_RETURN_IF_ERROR(newest.status());
   // A missing folder is not recreated, because its disk may be unmounted.
-  const std::string place = storage::AbsolutePath(folder);
-  const std::string path = place + "/" + backup::ArchiveName(start->first, last);
-  RemoveArchiveDrafts(place);
+  const std::string directory = storage::AbsolutePath(folder);
+  const std::string path = directory + "/" + backup::ArchiveName(start->first, last);
+  RemoveArchiveDrafts(directory);
   // The draft's lock keeps other nodes from creating the file after the check for its existence.
-  const auto draft = storage::DraftFile::Begin(path);
+  const auto draft = storage::AtomicFileWriter::Create(path);
   const Result<bool> exists = draft.ok() ? storage::Exists(path) : draft.status();
   CAIRN_RETURN_IF_ERROR(exists.status());
   if (exists.value()) {
-    const Status same = CheckArchiveFile(path, start.value(), newest.value()->hash, goes_on);
-    return same.ok() ? storage::SyncDirectory(place) : same;
+    const Status verified =
+        CheckArchiveFile(path, start.value(), newest.value()->hash, on_progress);
+    return verified.ok() ? storage::SyncDirectory(directory) : verified;
   }
   const Status written = CopyToArchive(ledger, start.value(), [&](std::string_view bytes) {
-    const Status may = goes_on(bytes.size()) ? CheckArchiveRoom(place) : ArchiveStopped();
-    return may.ok() ? draft.value()->Append(bytes) : may;
+    const Status allowed =
+        on_progress(bytes.size()) ? CheckArchiveFreeSpace(directory) : ArchiveCancelled();
+    return allowed.ok() ? draft.value()->Append(bytes) : allowed;
   });
   return written.ok() ? draft.value()->Publish() : written;
 }

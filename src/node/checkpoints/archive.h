@@ -13,7 +13,7 @@
 namespace cairn::node {
 
 /// Creates the folder if needed and writes a test file. Returns kUsage if either fails.
-[[nodiscard]] Status CheckArchive(const std::string& folder);
+[[nodiscard]] Status PrepareArchiveFolder(const std::string& folder);
 
 /// Durably archives the blocks above the ledger's base up to `last`, the next base. This is slow,
 /// so call it on a background thread. If the file already exists, it is verified and never
@@ -21,6 +21,7 @@ namespace cairn::node {
 /// bytes since its last call, and returns false to cancel with kUnavailable.
 /// Requires: `last` is decided and durable, and the base does not move during the call.
 [[nodiscard]] Status WriteArchive(const std::string& folder, const storage::Ledger& ledger,
-                                  Slot last, const std::function<bool(std::size_t bytes)>& goes_on);
+                                  Slot last,
+                                  const std::function<bool(std::size_t bytes)>& on_progress);
 
 }  // namespace cairn::node

@@ -16,19 +16,19 @@ namespace cairn::node {
 namespace {
 
 /// A checkpoint is verified when it is written, and need not be verified again within this time.
-constexpr Micros kReadBackHolds = 60 * kSecond;
-constexpr Micros kFirstPauseOfAMove = kSecond;
-constexpr Micros kLongestPauseOfAMove = 60 * kSecond;
-constexpr Micros kWaitIsToldAfter = 10 * kSecond;
+constexpr Micros kMaxVerificationAge = 60 * kSecond;
+constexpr Micros kMinMoveBackoff = kSecond;
+constexpr Micros kMaxMoveBackoff = 60 * kSecond;
+constexpr Micros kMoveWaitLogDelay = 10 * kSecond;
 
-Status CheckBeforeMove(const storage::CheckpointFile& file, bool reads_it,
-                       const storage::CheckpointProgress& goes_on) {
+Status CheckBeforeMove(const storage::CheckpointFile& file, bool verify,
+                       const storage::CheckpointProgress& on_progress) {
   const Result<bool> exists = storage::Exists(file.path());
   CAIRN_RETURN_IF_ERROR(exists.status());
   if (!exists.value()) {
     return Status::Integrity(file.path() + " is missing.");
   }
-  return reads_it ? file.Verify(goes_on) : Status::Ok();
+  return verify ? file.Verify(on_progress) : Status::Ok();
 }
 
 }  // namespace
@@ -41,17 +41,17 @@ BaseMover::BaseMover(replica::StateTransfer* transfer, const DurableState* durab
       options_(std::move(options)),
       erasure_(durable, options_.archive),
       sweep_(durable->state.get()),
-      freed_(durable->base->slot()) {}
+      freed_base_(durable->base->slot()) {}
 
-void BaseMover::Work() {
-  if (sweeps() && !durable_->machine->paused() && !durable_->state->MayWait()) {
+void BaseMover::SweepEffects() {
+  if (is_sweeping() && !durable_->machine->paused() && !durable_->state->MayWait()) {
     sweep_.Step(durable_->base->slot());
   }
-  erasure_.NoteOrder();
+  erasure_.CheckForRequest();
 }
 
-void BaseMover::Poll(Micros now, Slot highest) {
-  waits_for_index_ = false;
+void BaseMover::Poll(Micros now, Slot highest_base) {
+  is_waiting_for_index_ = false;
   if (step_ == Step::kPreparing && !preparer_.IsBusy()) {
     OnPrepared(now);
   }
@@ -59,22 +59,22 @@ void BaseMover::Poll(Micros now, Slot highest) {
   // After a start, the replica may know from the state's files alone that a slot is decided. The
   // move waits until the ledger records it, too.
   if (!base || base->slot > durable_->ledger->head().decided || step_ == Step::kPreparing ||
-      now < next_try_) {
+      now < retry_at_) {
     return;
   }
   if (base->slot != slot_ || step_ != Step::kPrepared) {
     Prepare(base->slot, now);
-  } else if (slot_ > highest && MayWaitForIndex(now)) {
-    waits_for_index_ = true;
+  } else if (slot_ > highest_base && MayWaitForIndex(now)) {
+    is_waiting_for_index_ = true;
   } else if (durable_->state->WriteUpTo(generation_) &&
              storage::HoleAt(durable_->ledger->holes(), slot_) == nullptr) {
     Move(*base, now);
-    erasure_.NoteOrder();
+    erasure_.CheckForRequest();
   }
 }
 
 bool BaseMover::MayWaitForIndex(Micros now) const {
-  return now - prepared_at_ < replica::Options().base_patience && !options_.is_disk_full();
+  return now - prepared_at_ < replica::Options().base_move_timeout && !options_.is_disk_full();
 }
 
 void BaseMover::Prepare(Slot slot, Micros now) {
@@ -84,13 +84,14 @@ void BaseMover::Prepare(Slot slot, Micros now) {
   slot_ = slot;
   step_ = Step::kPreparing;
   generation_ = taken_at != 0 ? 0 : durable_->state->GenerationOfPresent();
-  const bool reads_it =
-      taken_at == 0 || now > taken_at + kReadBackHolds || !file->damaged().empty();
-  preparer_.Post([this, slot, reads_it, file = std::move(file)]() mutable {
-    const storage::CheckpointProgress goes_on = [this](std::size_t) { return !stop_; };
-    prepared_ = {.file = CheckBeforeMove(*std::exchange(file, nullptr), reads_it, goes_on)};
-    if (prepared_.file.ok() && !options_.archive.empty()) {
-      prepared_.archive = WriteArchive(options_.archive, *durable_->ledger, slot, goes_on);
+  const bool verify =
+      taken_at == 0 || now > taken_at + kMaxVerificationAge || !file->damaged_parts().empty();
+  preparer_.Post([this, slot, verify, file = std::move(file)]() mutable {
+    const storage::CheckpointProgress on_progress = [this](std::size_t) { return !stop_; };
+    prepare_result_ = {.file = CheckBeforeMove(*std::exchange(file, nullptr), verify, on_progress)};
+    if (prepare_result_.file.ok() && !options_.archive.empty()) {
+      prepare_result_.archive =
+          WriteArchive(options_.archive, *durable_->ledger, slot, on_progress);
     }
   });
 }
@@ -98,14 +99,14 @@ void BaseMover::Prepare(Slot slot, Micros now) {
 void BaseMover::OnPrepared(Micros now) {
   step_ = Step::kIdle;
   if (store_->Find(slot_) == nullptr) {
-    trouble_.clear();  // A newer checkpoint has replaced the file.
-  } else if (!prepared_.file.ok()) {
-    OnUnusableFile(prepared_.file, now);
-  } else if (!prepared_.archive.ok()) {
-    TryLater("its archive: " + prepared_.archive.message(), now);
+    failure_.clear();  // A newer checkpoint has replaced the file.
+  } else if (!prepare_result_.file.ok()) {
+    OnUnusableFile(prepare_result_.file, now);
+  } else if (!prepare_result_.archive.ok()) {
+    RetryLater("its archive: " + prepare_result_.archive.message(), now);
   } else {
-    trouble_.clear();
-    pause_ = 0;
+    failure_.clear();
+    backoff_ = 0;
     step_ = Step::kPrepared;
     prepared_at_ = now;
   }
@@ -117,7 +118,7 @@ void BaseMover::Move(const replica::Base& base, Micros now) {
               "the base is the checkpoint that the chain records");
   storage::CheckpointStore::File before = durable_->base->get();
   Status moved;
-  options_.wait(
+  options_.run_blocking(
       [&] { moved = storage::MoveBase(file, durable_->ledger.get(), durable_->base.get()); });
   step_ = Step::kIdle;
   if (!moved.ok()) {
@@ -133,33 +134,34 @@ void BaseMover::Move(const replica::Base& base, Micros now) {
 
 void BaseMover::OnUnusableFile(const Status& why, Micros now) {
   if (why.code() != Code::kIntegrity) {
-    TryLater("its checkpoint to be readable: " + why.message(), now);
+    RetryLater("its checkpoint to be readable: " + why.message(), now);
     return;
   }
   spdlog::warn("the checkpoint of slot {} does not become the base, and is deleted: {}", slot_,
                why.message());
-  trouble_.clear();
+  failure_.clear();
   if (const Status deleted = store_->Discard(slot_); !deleted.ok()) {
     spdlog::warn(deleted.message());
   }
   transfer_->OnFileLost(slot_);
 }
 
-void BaseMover::TryLater(std::string waits_for, Micros now) {
-  if (waits_for != trouble_) {
-    spdlog::error("the base stays at slot {}: it waits for {}", durable_->base->slot(), waits_for);
+void BaseMover::RetryLater(std::string wait_reason, Micros now) {
+  if (wait_reason != failure_) {
+    spdlog::error("the base stays at slot {}: it waits for {}", durable_->base->slot(),
+                  wait_reason);
   }
-  trouble_ = std::move(waits_for);
-  pause_ = std::clamp(2 * pause_, kFirstPauseOfAMove, kLongestPauseOfAMove);
-  next_try_ = now + pause_;
+  failure_ = std::move(wait_reason);
+  backoff_ = std::clamp(2 * backoff_, kMinMoveBackoff, kMaxMoveBackoff);
+  retry_at_ = now + backoff_;
 }
 
-void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
+void BaseMover::FreeSpace(Micros now, bool is_index_shrinking) {
   if (const Status deleted = store_->PollDeletion(durable_->ledger->base()); !deleted.ok()) {
     spdlog::warn("an old checkpoint stays until the base moves again: {}", deleted.message());
   }
   tombstones_.Poll(now);
-  erasure_.Poll(now, !sweeps() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
+  erasure_.Poll(now, !is_sweeping() && !durable_->ledger->IsReclaiming() && !store_->is_deleting());
   // An erasure leaves nothing to shrink.
   if (erasure_.busy()) {
     if (shrinker_ != nullptr) {
@@ -173,15 +175,16 @@ void BaseMover::FreeSpace(Micros now, bool index_shrinks) {
     return;
   }
   const Slot base = durable_->base->slot();
-  if ((shrunk_ == base && freed_ == base) || sweeps() || durable_->ledger->IsReclaiming()) {
+  if ((shrunk_base_ == base && freed_base_ == base) || is_sweeping() ||
+      durable_->ledger->IsReclaiming()) {
     return;
   }
-  if (std::exchange(shrunk_, base) != base) {
+  if (std::exchange(shrunk_base_, base) != base) {
     shrinker_ = std::make_unique<storage::StateEraser>(
         durable_->state.get(),
         storage::StateEraser::Shrink{durable_->base->get()->index()->file_bytes()});
-  } else if (!index_shrinks && !store_->is_deleting()) {
-    freed_ = base;
+  } else if (!is_index_shrinking && !store_->is_deleting()) {
+    freed_base_ = base;
     // On failure, the ledger has already logged the error.
     if (durable_->ledger->AwaitReclaim().ok()) {
       spdlog::info("has freed the space of the blocks below slot {}", base);
@@ -197,17 +200,17 @@ Micros BaseMover::TrackWait(Micros now) {
   const bool is_gone = !skips.empty() && skips.back().slot >= retention.agreed_at &&
                        store_->Find(retention.agreed.slot) == nullptr;
   if (retention.agreed.slot <= base || is_gone) {
-    waits_since_ = 0;
-  } else if (std::exchange(waits_at_, base) != base || waits_since_ == 0) {
-    waits_since_ = now;
-    has_said_wait_ = false;
+    waiting_since_ = 0;
+  } else if (std::exchange(waiting_base_, base) != base || waiting_since_ == 0) {
+    waiting_since_ = now;
+    logged_wait_ = false;
   }
-  const Micros waited = waits_since_ == 0 ? 0 : now - waits_since_;
+  const Micros waited = waiting_since_ == 0 ? 0 : now - waiting_since_;
   // Failed attempts are logged by RetryLater.
-  if (waited >= kWaitIsToldAfter && !std::exchange(has_said_wait_, true)) {
+  if (waited >= kMoveWaitLogDelay && !std::exchange(logged_wait_, true)) {
     api::ReplicaStatus status;
-    transfer_->pruning().Report(&status);
-    const std::string why = waits_for_index_ ? waits_for() : status.pruning_waits;
+    transfer_->pruning().FillStatus(&status);
+    const std::string why = is_waiting_for_index_ ? wait_reason() : status.pruning_waits;
     if (!why.empty()) {
       spdlog::info("the base stays at slot {}: it waits for {}", base, why);
     }
@@ -215,19 +218,19 @@ Micros BaseMover::TrackWait(Micros now) {
   return waited;
 }
 
-void BaseMover::Describe(api::StatusReport* report) const {
-  if (std::string why = waits_for(); !why.empty()) {
+void BaseMover::AddToReport(api::StatusReport* report) const {
+  if (std::string why = wait_reason(); !why.empty()) {
     report->replica.pruning_waits = std::move(why);
   }
-  erasure_.Describe(report);
+  erasure_.AddToReport(report);
 }
 
-std::string BaseMover::waits_for() const {
-  if (waits_for_index_) {
+std::string BaseMover::wait_reason() const {
+  if (is_waiting_for_index_) {
     return "its index of versions to reach slot " + std::to_string(slot_);
   }
-  if (!trouble_.empty() || step_ != Step::kPreparing) {
-    return trouble_;
+  if (!failure_.empty() || step_ != Step::kPreparing) {
+    return failure_;
   }
   return options_.archive.empty() ? "the check of its checkpoint" : "its archive to be written";
 }

@@ -4,7 +4,7 @@
 //
 //   1. On a thread, verify the checkpoint file unless it was just written, and write the archive.
 //   2. Wait until the state is durable beyond the file's slot, so that a start need not load the
-//      file. Also wait for a version index that clients need (core/engine/index_keeper.h).
+//      file. Also wait for a version index that clients need (core/engine/index_manager.h).
 //   3. Move the base: first for readers, then in one commit of the ledger.
 //   4. Delete the older checkpoint files. The ledger reclaims the space of its blocks by itself.
 //   5. Erase the effects of the pruned blocks, a few rows per turn, and wait for the ledger.
@@ -34,7 +34,7 @@ class BaseMover {
   struct Options {
     std::string archive;  ///< The folder for pruned blocks, or empty.
     /// Runs a function that blocks on the disk, while heartbeats continue (Driver::WhileBeating).
-    std::function<void(const std::function<void()>&)> wait;
+    std::function<void(const std::function<void()>&)> run_blocking;
     std::function<bool()> is_disk_full;
   };
 
@@ -45,27 +45,27 @@ class BaseMover {
   ~BaseMover() { stop_ = true; }
 
   /// Erases a few rows of step 5. Call it once per turn.
-  void Work();
+  void SweepEffects();
   // Call the next three methods once per tick, in this order, between turns. `now` is monotonic.
   /// Advances steps 4 to 6, and removes tombstones. `is_index_shrinking` is
-  /// IndexKeeper::IsReclaiming.
-  void FreeSpace(Micros now, bool index_shrinks);
-  /// Advances steps 1 to 3. `highest_base` is IndexKeeper::HighestBase.
-  void Poll(Micros now, Slot highest);
+  /// IndexManager::IsReclaiming.
+  void FreeSpace(Micros now, bool is_index_shrinking);
+  /// Advances steps 1 to 3. `highest_base` is IndexManager::HighestBase.
+  void Poll(Micros now, Slot highest_base);
   /// Returns how long the base has been below the agreed checkpoint, and logs why after 10 s.
   [[nodiscard]] Micros TrackWait(Micros now);
 
   /// Returns true during step 1 or an erasure.
   [[nodiscard]] bool busy() const { return step_ == Step::kPreparing || erasure_.busy(); }
   /// Returns true while SweepEffects has rows to erase.
-  [[nodiscard]] bool sweeps() const { return !sweep_.HasReached(durable_->base->slot()); }
+  [[nodiscard]] bool is_sweeping() const { return !sweep_.HasReached(durable_->base->slot()); }
   /// Adds what the move is waiting for, and the erasure's notes.
-  void Describe(api::StatusReport* report) const;
+  void AddToReport(api::StatusReport* report) const;
 
  private:
   enum class Step : std::uint8_t { kIdle, kPreparing, kPrepared };
   /// The result of step 1.
-  struct Prepared {
+  struct PrepareResult {
     Status file = {};
     Status archive = {};
   };
@@ -75,9 +75,9 @@ class BaseMover {
   void OnPrepared(Micros now);
   void Move(const replica::Base& base, Micros now);
   void OnUnusableFile(const Status& why, Micros now);
-  void TryLater(std::string waits_for, Micros now);
+  void RetryLater(std::string wait_reason, Micros now);
   /// Returns the text for api::ReplicaStatus::pruning_waits, or "" if the move is not waiting.
-  [[nodiscard]] std::string waits_for() const;
+  [[nodiscard]] std::string wait_reason() const;
 
   replica::StateTransfer* transfer_;
   const DurableState* durable_;
@@ -86,21 +86,21 @@ class BaseMover {
 
   Slot slot_ = 0;  // The checkpoint for which step 1 was last started.
   Step step_ = Step::kIdle;
-  Prepared prepared_;             // Owned by preparer_ while it is busy.
+  PrepareResult prepare_result_;  // Owned by preparer_ while it is busy.
   std::uint64_t generation_ = 0;  // The state's generation that step 2 waits for.
   Micros prepared_at_ = 0;
-  bool waits_for_index_ = false;
-  std::string trouble_;  // Why the last attempt failed.
-  Micros pause_ = 0;
-  Micros next_try_ = 0;
-  Slot waits_at_ = 0;       // The base that is below the agreed checkpoint.
-  Micros waits_since_ = 0;  // 0 if the base is not waiting.
-  bool has_said_wait_ = false;
+  bool is_waiting_for_index_ = false;
+  std::string failure_;  // Why the last attempt failed.
+  Micros backoff_ = 0;
+  Micros retry_at_ = 0;
+  Slot waiting_base_ = 0;     // The base that is below the agreed checkpoint.
+  Micros waiting_since_ = 0;  // 0 if the base is not waiting.
+  bool logged_wait_ = false;
 
   Erasure erasure_;
   kv::EffectsSweep sweep_;
-  Slot shrunk_ = 0;  // The base for which the last shrinker was started.
-  Slot freed_;       // The last base whose space was logged as free.
+  Slot shrunk_base_ = 0;  // The base for which the last shrinker was started.
+  Slot freed_base_;       // The last base whose space was logged as free.
   std::unique_ptr<storage::StateEraser> shrinker_;
   storage::StateEraser tombstones_{durable_->state.get(), storage::StateEraser::Tombstones{}};
 

@@ -28,31 +28,32 @@ class Checkpointer {
 
   /// Carries out the checkpoint effects, removing `serve_parts` and `file` from them, and returns
   /// the parts to send. Call it once per turn, right after Replica::Apply.
-  [[nodiscard]] std::vector<replica::Outbound> Work(replica::Effects* effects);
+  [[nodiscard]] std::vector<replica::Outbound> HandleEffects(replica::Effects* effects);
   /// Advances background work. Call it once per tick, between turns. `now` is monotonic. The other
-  /// arguments are IndexKeeper::IsReclaiming and IndexKeeper::HighestBase.
-  void Poll(Micros now, bool index_shrinks, Slot highest_base);
+  /// arguments are IndexManager::IsReclaiming and IndexManager::HighestBase.
+  void Poll(Micros now, bool is_index_shrinking, Slot highest_base);
 
   /// Returns true while peers are waiting for parts.
-  [[nodiscard]] bool HasWork() const { return !asked_.empty(); }
+  [[nodiscard]] bool HasWork() const { return !part_requests_.empty(); }
   /// Returns true while each turn erases rows, so the loop should not sleep long.
-  [[nodiscard]] bool sweeps() const { return mover_.sweeps(); }
+  [[nodiscard]] bool is_sweeping() const { return mover_.is_sweeping(); }
   /// Returns true while background work needs to be polled.
-  [[nodiscard]] bool AwaitsTicks() const { return taker_ != nullptr || mover_.busy(); }
+  [[nodiscard]] bool NeedsTicks() const { return taker_ != nullptr || mover_.busy(); }
   /// Returns the bytes to keep free on top of the disk reserve, so that a checkpoint still fits
   /// when the disk counts as full. Under the retention policy "all" it returns 0, unless the blocks
   /// take more than twice the space of the live data.
-  [[nodiscard]] std::uint64_t RoomToKeep() const;
+  [[nodiscard]] std::uint64_t ExtraReserve() const;
   /// Adds disk usage, notes and what pruning waits for. Requires: `report->replica` is filled in.
-  void Describe(api::StatusReport* report) const;
+  void AddToReport(api::StatusReport* report) const;
   [[nodiscard]] const DiskMeter& meter() const { return meter_; }
 
  private:
-  void Take(Slot slot);
-  void Abandon();
+  void StartCheckpoint(Slot slot);
+  void AbandonCheckpoint();
   void PollTaker(Micros now);
-  void OnTaken(const storage::CheckpointTaker::Taken& taken, Micros now);
-  [[nodiscard]] std::vector<replica::Outbound> Serve(const std::vector<replica::ServePart>& asks);
+  void OnTaken(const storage::CheckpointTaker::FileResult& taken, Micros now);
+  [[nodiscard]] std::vector<replica::Outbound> ServeParts(
+      const std::vector<replica::ServePart>& requests);
   void PollFetched();
   void PollDamage(Micros now);
 
@@ -62,13 +63,13 @@ class Checkpointer {
   const std::unique_ptr<storage::CheckpointStore> store_;
 
   Slot slot_ = 0;  // The last checkpoint that was started.
-  Micros began_ = 0;
+  Micros start_time_ = 0;
   Micros logged_at_ = 0;
   std::optional<std::string> failure_;  // Why the last checkpoint failed.
   std::shared_ptr<storage::CheckpointTaker> taker_;
   system::Worker disposer_;  // Destroys abandoned takers, which blocks on the disk.
 
-  std::deque<replica::ServePart> asked_;
+  std::deque<replica::ServePart> part_requests_;
   net::WarnLimiter warnings_;
   Micros next_damage_poll_ = 0;
   bool is_damaged_ = false;  // Whether the last poll found the base damaged.

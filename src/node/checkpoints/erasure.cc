@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/erasure.h"
+#include "api/erasure_notes.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
 
@@ -13,12 +13,14 @@ namespace cairn::node {
 namespace {
 
 /// The status shows the files that may still contain pruned values for this long.
-constexpr Micros kLeftoversShownFor = 600 * kSecond;
+constexpr Micros kLeftoversNoteDuration = 600 * kSecond;
 
-bool IsOrderedBase(const storage::BaseFile& base) {
-  const Result<BlockPtr> block = base.Read(base.slot());
+bool IsRequestedBase(const storage::BaseFile& base) {
+  const Result<BlockPtr> block = base.ReadBlock(base.slot());
   return block.ok() && block.value()->requests.size() == 1 &&
-         CheckpointOf(block.value()->requests.front()).value_or(CheckpointRecord{}).ordered;
+         ParseCheckpointRequest(block.value()->requests.front())
+             .value_or(CheckpointRecord{})
+             .forced;
 }
 
 void AppendLeftover(const std::string& files, const std::string& advice, std::string* list) {
@@ -30,21 +32,21 @@ void AppendLeftover(const std::string& files, const std::string& advice, std::st
 Erasure::Erasure(const DurableState* durable, std::string archive)
     : durable_(durable),
       archive_(std::move(archive)),
-      erased_(storage::StateEraser::LastErased(*durable->state)) {
-  NoteOrder();
+      erased_base_(storage::StateEraser::LastErasedBase(*durable->state)) {
+  CheckForRequest();
 }
 
-void Erasure::NoteOrder() {
+void Erasure::CheckForRequest() {
   const Slot base = durable_->base->slot();
   if (std::exchange(base_, base) != base) {
-    if (IsOrderedBase(*durable_->base)) {
-      due_ = base;
-    } else if (ordered_ <= base) {
-      due_ = std::max(due_, ordered_);
+    if (IsRequestedBase(*durable_->base)) {
+      due_slot_ = base;
+    } else if (requested_slot_ <= base) {
+      due_slot_ = std::max(due_slot_, requested_slot_);
     }
   }
   if (const kv::Retention& retention = durable_->machine->retention(); retention.ordered) {
-    ordered_ = retention.pending.slot;
+    requested_slot_ = retention.pending.slot;
   }
 }
 
@@ -52,7 +54,7 @@ void Erasure::Poll(Micros now, bool is_ready) {
   if (eraser_ == nullptr && now >= leftovers_until_) {
     leftovers_.clear();
   }
-  if (eraser_ == nullptr && due_ > erased_ && is_ready) {
+  if (eraser_ == nullptr && due_slot_ > erased_base_ && is_ready) {
     leftovers_ = FindLeftovers();
     is_archive_only_ = leftovers_.empty();
     if (!archive_.empty()) {
@@ -63,10 +65,11 @@ void Erasure::Poll(Micros now, bool is_ready) {
   if (eraser_ == nullptr || !eraser_->Poll()) {
     return;
   }
-  erased_ = std::exchange(eraser_, nullptr)->base();
-  leftovers_until_ = now + kLeftoversShownFor;
-  spdlog::info("has erased the values that were pruned below slot {}{}", erased_,
-               leftovers_.empty() ? "" : ", but " + std::string(api::kLeftoverNote) + leftovers_);
+  erased_base_ = std::exchange(eraser_, nullptr)->base();
+  leftovers_until_ = now + kLeftoversNoteDuration;
+  spdlog::info(
+      "has erased the values that were pruned below slot {}{}", erased_base_,
+      leftovers_.empty() ? "" : ", but " + std::string(api::kLeftoverNotePrefix) + leftovers_);
 }
 
 std::string Erasure::FindLeftovers() const {
@@ -88,21 +91,22 @@ std::string Erasure::FindLeftovers() const {
 }
 
 bool Erasure::busy() const {
-  return due_ > erased_ && (eraser_ == nullptr || eraser_->obstacle().empty());
+  return due_slot_ > erased_base_ && (eraser_ == nullptr || eraser_->obstacle().empty());
 }
 
-void Erasure::Describe(api::StatusReport* report) const {
+void Erasure::AddToReport(api::StatusReport* report) const {
   if (busy()) {
-    report->AddNote(api::NoteCode::kErasing,
-                    eraser_ == nullptr ? durable_->directory.path() : eraser_->Files(),
-                    api::kErasingNote);
+    report->AddNote(
+        api::NoteCode::kErasing,
+        eraser_ == nullptr ? durable_->directory.path() : eraser_->DescribeRemainingFiles(),
+        api::kErasingNotePrefix);
   } else if (eraser_ != nullptr) {
     report->AddNote(api::NoteCode::kLeftovers,
-                    eraser_->Files() + ": " + eraser_->obstacle() +
+                    eraser_->DescribeRemainingFiles() + ": " + eraser_->obstacle() +
                         (leftovers_.empty() ? "" : "; in " + leftovers_),
-                    api::kLeftoverNote);
+                    api::kLeftoverNotePrefix);
   } else if (!leftovers_.empty()) {
-    report->AddNote(api::NoteCode::kLeftovers, leftovers_, api::kLeftoverNote);
+    report->AddNote(api::NoteCode::kLeftovers, leftovers_, api::kLeftoverNotePrefix);
     if (is_archive_only_) {
       report->coded_notes[api::NoteCode::kArchiveOnly] = leftovers_;
     }

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "api/operation.h"
-#include "api/ops/query.h"
+#include "api/ops/scan_query.h"
 #include "api/transaction_format.h"
 #include "base/text/text.h"
 
@@ -16,8 +16,8 @@ using crashtest::CallKind;
 using crashtest::CallRecord;
 
 /// Names must distinguish calls, so they include more of a key than messages do.
-std::string KeyInName(const std::string& key) { return text::Quote(key, 256); }
-std::string ValueText(const std::string& value) { return text::Quote(value, 24); }
+std::string QuoteKeyForName(const std::string& key) { return text::Quote(key, 256); }
+std::string QuoteShortValue(const std::string& value) { return text::Quote(value, 24); }
 
 CallRecord NewRecord(CallKind kind, const std::string& name, const std::string& detail = "") {
   CallRecord record;
@@ -27,7 +27,7 @@ CallRecord NewRecord(CallKind kind, const std::string& name, const std::string& 
   return record;
 }
 
-bool Touches(const api::KeySpan& keys, const std::string& prefix) {
+bool OverlapsPrefix(const api::KeySpan& keys, const std::string& prefix) {
   const std::string end = ops::EndOf(keys);
   const std::string prefix_end = api::EndOfPrefix(prefix);
   return (end.empty() || prefix < end) && (prefix_end.empty() || keys.from < prefix_end);
@@ -41,30 +41,32 @@ CallRecord DescribeTransaction(const std::string& encoded, CallKind kind,
     return {};
   }
   CallRecord record = NewRecord(kind, "");
-  bool touches_prefix = std::ranges::any_of(
-      transaction->compares, [&](const api::Compare& each) { return Touches(each.keys, prefix); });
+  bool touches_prefix = std::ranges::any_of(transaction->compares, [&](const api::Compare& each) {
+    return OverlapsPrefix(each.keys, prefix);
+  });
   // A put with a lease, for example, is stored as a transaction of one operation.
-  const std::string lead =
+  const std::string name_prefix =
       !transaction->compares.empty() || transaction->then.size() != 1 ? "txn with " : "";
-  const auto note = [&](const char* action, const api::KeySpan& keys, const std::string& detail) {
-    touches_prefix = touches_prefix || Touches(keys, prefix);
+  const auto add_operation = [&](const char* action, const api::KeySpan& keys,
+                                 const std::string& detail) {
+    touches_prefix = touches_prefix || OverlapsPrefix(keys, prefix);
     if (record.name().empty() && action != nullptr) {
-      record.set_name(lead + action + KeyInName(keys.from));
+      record.set_name(name_prefix + action + QuoteKeyForName(keys.from));
       record.set_detail(detail);
     }
   };
   (void)api::AnyOperation(transaction.value(), [&](const api::TxnOperation& operation) {
     if (const auto* put = std::get_if<api::TxnPut>(&operation)) {
-      note("put ", {put->key},
-           " = " + ValueText(put->value) +
-               (put->lease == 0 ? "" : fmt::format(", lease {:x}", put->lease)));
+      add_operation("put ", {put->key},
+                    " = " + QuoteShortValue(put->value) +
+                        (put->lease == 0 ? "" : fmt::format(", lease {:x}", put->lease)));
       if (put->lease != 0 && put->key.starts_with(prefix)) {
         record.set_attached_lease(put->lease);
       }
     } else if (const auto* del = std::get_if<api::TxnDelete>(&operation)) {
-      note("del ", del->keys, del->keys.to ? ", a range" : "");
+      add_operation("del ", del->keys, del->keys.to ? ", a range" : "");
     } else if (const auto* get = std::get_if<api::TxnGet>(&operation)) {
-      note(kind == crashtest::READ ? "get " : nullptr, get->keys, "");
+      add_operation(kind == crashtest::READ ? "get " : nullptr, get->keys, "");
     }
     return false;
   });
@@ -85,8 +87,8 @@ CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std:
     return read;
   }
   const auto record = [&](CallKind kind, const char* action, const std::string& detail) {
-    CallRecord described = NewRecord(kind, action + KeyInName(range.from), detail);
-    described.set_is_outside_prefix(!Touches(
+    CallRecord described = NewRecord(kind, action + QuoteKeyForName(range.from), detail);
+    described.set_is_outside_prefix(!OverlapsPrefix(
         {range.from, IsRevisionCall(range) ? std::nullopt : std::optional(range.to)}, prefix));
     return described;
   };
@@ -95,15 +97,15 @@ CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std:
                   first == 0 ? " from now" : fmt::format(" from revision {}", first));
   };
   if (range.view == api::View::kChanges) {
-    return range.count_only && !is_native ? watch(range.revision)
-           : is_native && !range.goes_on  ? watch(range.revision + 1)
-                                          : record(crashtest::NOTE, "watch ", "");
+    return range.count_only && !is_native        ? watch(range.revision)
+           : is_native && !range.is_continuation ? watch(range.revision + 1)
+                                                 : record(crashtest::NOTE, "watch ", "");
   }
   // cairn's own client starts a watch from now by asking for the revision.
   if (IsRevisionCall(range)) {
     return is_native ? watch(0) : CallRecord();
   }
-  if (range.view == api::View::kAt && range.goes_on) {
+  if (range.view == api::View::kAt && range.is_continuation) {
     return {};
   }
   if (range.view == api::View::kVersions) {
@@ -118,8 +120,8 @@ CallRecord DescribeRange(const api::RangeCall& range, bool is_native, const std:
 std::string DescribeEntries(const CallRecord& call, const std::vector<api::Entry>& entries,
                             std::uint64_t count) {
   if (count == 1 && entries.size() == 1 && !entries[0].value.empty()) {
-    const std::string key = KeyInName(entries[0].key);
-    return (call.name().ends_with(key) ? "" : key + " = ") + ValueText(entries[0].value);
+    const std::string key = QuoteKeyForName(entries[0].key);
+    return (call.name().ends_with(key) ? "" : key + " = ") + QuoteShortValue(entries[0].value);
   }
   return count == 0 ? "no key" : fmt::format("{} key{} in the range", count, count == 1 ? "" : "s");
 }
@@ -134,7 +136,7 @@ std::string DescribeEvents(const std::vector<api::Entry>& events) {
                      events.size() > 1 ? fmt::format(", and {} more", events.size() - 1) : "");
 }
 
-std::string OutcomeOf(const CallRecord& call, const api::ReplyBody& reply) {
+std::string DescribeCallOutcome(const CallRecord& call, const api::ReplyBody& reply) {
   const CallKind kind = call.kind();
   if (const auto* part = std::get_if<api::RangePart>(&reply)) {
     if (kind == crashtest::READ) {
@@ -165,22 +167,22 @@ std::string OutcomeOf(const CallRecord& call, const api::ReplyBody& reply) {
   const Result<api::TxnResult> result = api::DecodeResult(answer.value);
   return result.ok() && !result->parts.empty()
              ? DescribeEntries(call, result->parts[0].entries, result->parts[0].count)
-             : ValueText(answer.value);
+             : QuoteShortValue(answer.value);
 }
 
 }  // namespace
 
 CallRecord DescribeWrite(const Request& request, const std::string& prefix) {
-  const api::OperationRow* row = api::FindOperation(request.op);
-  if (row == nullptr || !row->of_clients || request.client == 0) {
+  const api::OperationInfo* row = api::FindOperation(request.op);
+  if (row == nullptr || !row->is_client_op || request.client == 0) {
     return {};
   }
   CallRecord record = NewRecord(crashtest::WRITE, api::NameOf(request.op));
   if (api::IsTransaction(request.op)) {
     record = DescribeTransaction(request.value, crashtest::WRITE, prefix);
   } else if (row->has_key) {
-    record.set_name(record.name() + " " + KeyInName(request.key));
-    record.set_detail(row->has_value ? " = " + ValueText(request.value) : "");
+    record.set_name(record.name() + " " + QuoteKeyForName(request.key));
+    record.set_detail(row->has_value ? " = " + QuoteShortValue(request.value) : "");
     record.set_is_outside_prefix(!request.key.starts_with(prefix));
   } else {
     record.set_is_outside_prefix(!prefix.empty());
@@ -253,7 +255,7 @@ void DescribeReply(const api::ReplyBody& reply, CallRecord* record) {
                          (answer->code != Code::kOk ||
                           (record->kind() == crashtest::KEEP_ALIVE && answer->value.empty())));
   if (record->outcome().empty()) {
-    record->set_outcome(OutcomeOf(*record, reply));
+    record->set_outcome(DescribeCallOutcome(*record, reply));
   }
 }
 

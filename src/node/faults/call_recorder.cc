@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/ops/query.h"
+#include "api/ops/scan_query.h"
 #include "base/system/clock.h"
 #include "node/faults/call_description.h"
 
@@ -76,17 +76,17 @@ Revision CallRecorder::LastChangeOf(const std::vector<api::KeySpan>& keys) {
       continue;  // The block was pruned, so no read can see the state before it.
     }
     const kv::Changes changes(*block.value(), machine_->EffectsOf(changes_slot_));
-    const auto note = [this](std::string_view key, Revision revision) {
+    const auto record_change = [this](std::string_view key, Revision revision) {
       Revision& last = last_changes_[std::string(key)];
       last = std::max(last, revision);
     };
-    for (const kv::Change& change : changes.all()) {
-      note(change.key, change.revision);
+    for (const kv::Change& change : changes.inline_changes()) {
+      record_change(change.key, change.revision);
     }
     // For a large delete, the first and last key of each chunk suffice to make a list stale.
-    for (const kv::PieceSpan& piece : changes.pieces()) {
-      note(piece.first, piece.revision);
-      note(piece.last, piece.revision);
+    for (const kv::ChunkSpan& chunk : changes.chunks()) {
+      record_change(chunk.first_key, chunk.revision);
+      record_change(chunk.last_key, chunk.revision);
     }
   }
   Revision last = 0;

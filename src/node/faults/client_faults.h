@@ -11,41 +11,41 @@
 #include <tuple>
 #include <vector>
 
-#include "node/door/doors.h"
+#include "node/ports/client_ports.h"
 
 namespace cairn::node {
 
-class ClientFaults : public door::Doors {
+class ClientFaults : public ports::ClientPorts {
  public:
   /// Requires: the first port is the native port.
-  using Doors::Doors;
+  using ClientPorts::ClientPorts;
 
   /// Also spares the connection that has requested the cut.
   void CutClients(std::span<const std::uint64_t> spared) override;
   void BreakWatches() override;
 
-  std::optional<door::InboundCall> Next() override;
-  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
-  void ReplyWithRange(const door::ReturnAddress& to, api::RangePart&& part) override;
-  void Defer(door::InboundCall call) override;
-  void ServeDeferred(const std::function<std::size_t(door::InboundCall&)>& serve,
+  std::optional<ports::InboundCall> Next() override;
+  void Reply(const ports::ReturnAddress& to, const api::ReplyBody& body) override;
+  void ReplyWithRange(const ports::ReturnAddress& to, api::RangePart&& part) override;
+  void Defer(ports::InboundCall call) override;
+  void ServeDeferred(const std::function<std::size_t(ports::InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
-  void ListInterrupted(std::vector<door::ReturnAddress>* calls) override;
+  void ListInterrupted(std::vector<ports::ReturnAddress>* calls) override;
 
  protected:
   using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // Port, connection, call.
 
-  [[nodiscard]] static CallId IdOf(const door::ReturnAddress& address);
+  [[nodiscard]] static CallId IdOf(const ports::ReturnAddress& address);
   /// Returns null unless the call asks for the events of a watch.
-  [[nodiscard]] static const api::RangeCall* WatchIn(const door::InboundCall& call);
-  [[nodiscard]] static api::Answer InjectedRefusal(Code code = Code::kUnavailable);
-  [[nodiscard]] virtual bool BreaksWatches() const;
+  [[nodiscard]] static const api::RangeCall* AsWatchCall(const ports::InboundCall& call);
+  [[nodiscard]] static api::Answer InjectedError(Code code = Code::kUnavailable);
+  [[nodiscard]] virtual bool IsBreakingWatches() const;
   /// Returns the watch calls that are open in the engine.
-  [[nodiscard]] const std::map<CallId, door::ReturnAddress>& watches() const { return watches_; }
+  [[nodiscard]] const std::map<CallId, ports::ReturnAddress>& watches() const { return watches_; }
 
  private:
-  std::uint64_t cutting_connection_ = 0;
-  std::map<CallId, door::ReturnAddress> watches_;
+  std::uint64_t requesting_connection_ = 0;
+  std::map<CallId, ports::ReturnAddress> watches_;
   Micros breaks_watches_until_ = 0;
 };
 

@@ -13,7 +13,7 @@ namespace cairn::node {
 Result<std::string> FaultCommands::Run(const api::FaultCall& call) {
   using Kind = api::FaultCall::Kind;
   if (call.kind > Kind::kFailProcess) {
-    return Stop(call);
+    return Inject(call);
   }
   if (call.kind != Kind::kFailProcess) {
     return ChangeLink(call.kind == Kind::kFailLink, call.a, call.b);
@@ -46,45 +46,45 @@ Result<std::string> FaultCommands::ChangeLink(bool cut, NodeId a, NodeId b) {
   }
   const std::string link =
       "the link between node " + std::to_string(self_) + " and node " + std::to_string(peer);
-  const system::LogPeer about{peer};
+  const system::ScopedLogPeers log_peer{peer};
   if (cut) {
     peers_->FailLink(peer);
-    trace_->StateChanged();
+    trace_->OnStateChange();
     spdlog::warn("{} is cut, in both directions", link);
     return link + " is cut, in both directions";
   }
   peers_->FixLink(peer);
-  trace_->StateChanged();
+  trace_->OnStateChange();
   spdlog::warn("{} is restored", link);
   return link + " is restored";
 }
 
 Status FaultCommands::FailProcess() {
   CAIRN_RETURN_IF_ERROR(CheckAllowed());
-  stops_->Kill("failProcess");
+  injector_->Kill("failProcess");
   return Status::Ok();
 }
 
-Result<std::string> FaultCommands::Stop(const api::FaultCall& call) {
+Result<std::string> FaultCommands::Inject(const api::FaultCall& call) {
   CAIRN_RETURN_IF_ERROR(CheckAllowed());
-  Result<std::string> done = stops_->Do(call);
-  CAIRN_RETURN_IF_ERROR(done.status());
-  trace_->StateChanged();
-  std::string words = "node " + std::to_string(self_) + ": " + done.value();
-  const system::LogPeer about{call.kind != api::FaultCall::Kind::kDelay ? 0
-                              : call.b != 0                             ? call.b
-                                            : OnlyNode(peers_->peers())};
-  spdlog::warn("injected fault: {}", done.value());
-  return words;
+  Result<std::string> result = injector_->Apply(call);
+  CAIRN_RETURN_IF_ERROR(result.status());
+  trace_->OnStateChange();
+  std::string message = "node " + std::to_string(self_) + ": " + result.value();
+  const system::ScopedLogPeers log_peer{call.kind != api::FaultCall::Kind::kDelay ? 0
+                                        : call.b != 0                             ? call.b
+                                                      : OnlyNode(peers_->peers())};
+  spdlog::warn("injected fault: {}", result.value());
+  return message;
 }
 
-std::string FaultCommands::Reconnect(const std::vector<NodeId>& leave_out) {
-  peers_->Reconnect(leave_out);
-  left_out_ = leave_out;
+std::string FaultCommands::Reconnect(const std::vector<NodeId>& excluded) {
+  peers_->Reconnect(excluded);
+  excluded_nodes_ = excluded;
   std::vector<NodeId> reached;
   std::vector<NodeId> cut;
   for (const NodeId node : peers_->peers()) {
-    if (std::ranges::find(leave_out, node) != leave_out.end()) {
+    if (std::ranges::find(excluded, node) != excluded.end()) {
       continue;
     }
     reached.push_back(node);
@@ -92,21 +92,21 @@ std::string FaultCommands::Reconnect(const std::vector<NodeId>& leave_out) {
       cut.push_back(node);
     }
   }
-  std::string done = reached.empty() ? "all connections are closed"
-                                     : "the connections to " + text::NodesText(reached) +
-                                           " were closed and are being opened again";
-  if (!leave_out.empty()) {
-    done += "; " + text::NodesText(leave_out) + (leave_out.size() == 1 ? " is" : " are") +
-            " left out: no messages go there or come from there until the next reconnect";
+  std::string message = reached.empty() ? "all connections are closed"
+                                        : "the connections to " + text::NodesText(reached) +
+                                              " were closed and are being opened again";
+  if (!excluded.empty()) {
+    message += "; " + text::NodesText(excluded) + (excluded.size() == 1 ? " is" : " are") +
+               " left out: no messages go there or come from there until the next reconnect";
   }
   if (!cut.empty()) {
-    done += "; the " + std::string(cut.size() == 1 ? "link to " : "links to ") +
-            text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
-            " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
+    message += "; the " + std::string(cut.size() == 1 ? "link to " : "links to ") +
+               text::NodesText(cut) + (cut.size() == 1 ? " stays" : " stay") +
+               " cut until fixLink restores " + (cut.size() == 1 ? "it" : "them");
   }
-  const system::LogPeer about{OnlyNode(reached), OnlyNode(leave_out), OnlyNode(cut)};
-  spdlog::info(done);
-  return done;
+  const system::ScopedLogPeers log_peer{OnlyNode(reached), OnlyNode(excluded), OnlyNode(cut)};
+  spdlog::info(message);
+  return message;
 }
 
 }  // namespace cairn::node

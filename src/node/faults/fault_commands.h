@@ -8,7 +8,7 @@
 
 #include "api/call.h"
 #include "net/peers/peer_network.h"
-#include "node/faults/stops.h"
+#include "node/faults/fault_injector.h"
 #include "node/observe/trace.h"
 #include "node/settings.h"
 
@@ -17,9 +17,9 @@ namespace cairn::node {
 class FaultCommands {
  public:
   /// The pointers are not owned.
-  FaultCommands(NodeId self, const Settings* settings, net::PeerNetwork* peers, Stops* stops,
-                Trace* trace)
-      : self_(self), settings_(settings), peers_(peers), stops_(stops), trace_(trace) {}
+  FaultCommands(NodeId self, const Settings* settings, net::PeerNetwork* peers,
+                FaultInjector* injector, Trace* trace)
+      : self_(self), settings_(settings), peers_(peers), injector_(injector), trace_(trace) {}
 
   /// Runs the command that a client's call names.
   Result<std::string> Run(const api::FaultCall& call);
@@ -28,14 +28,14 @@ class FaultCommands {
   /// Kills this process. Returns only if faults are denied.
   Status FailProcess();
   /// Begins or ends a delay, a pause or another fault of FaultInjector.
-  Result<std::string> Stop(const api::FaultCall& call);
+  Result<std::string> Inject(const api::FaultCall& call);
   /// Closes the connections to all nodes and reopens them, except those to `excluded`. Until the
   /// next Reconnect, this node exchanges no messages with the excluded nodes.
-  std::string Reconnect(const std::vector<NodeId>& leave_out);
+  std::string Reconnect(const std::vector<NodeId>& excluded);
 
   /// Returns whether this node dials `node`.
   [[nodiscard]] bool HasPeer(NodeId node) const;
-  [[nodiscard]] const std::vector<NodeId>& left_out() const { return left_out_; }
+  [[nodiscard]] const std::vector<NodeId>& excluded_nodes() const { return excluded_nodes_; }
 
  private:
   [[nodiscard]] Status CheckAllowed() const;
@@ -43,9 +43,9 @@ class FaultCommands {
   NodeId self_;
   const Settings* settings_;
   net::PeerNetwork* peers_;
-  Stops* stops_;
+  FaultInjector* injector_;
   Trace* trace_;
-  std::vector<NodeId> left_out_;
+  std::vector<NodeId> excluded_nodes_;
 };
 
 }  // namespace cairn::node

@@ -13,7 +13,7 @@ namespace {
 using Plan = crashtest::Interception;
 
 /// Next holds or rejects at most this many calls before it returns to the event loop.
-constexpr std::size_t kCallsAtOnce = 512;
+constexpr std::size_t kMaxCallsPerNext = 512;
 /// A watch has no call in the engine for a moment after each event.
 constexpr Micros kWatchGap = 20'000;
 constexpr Micros kRequestTimeout = 5 * kSecond;
@@ -21,7 +21,7 @@ constexpr Micros kRequestTimeout = 5 * kSecond;
 bool HasBit(std::uint32_t bits, std::size_t index) { return ((bits >> index) & 1U) != 0; }
 
 /// Returns false for the calls that find or inspect the node, or inject faults.
-bool UsesTheStore(const api::CallBody& call) {
+bool AccessesStore(const api::CallBody& call) {
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
          std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call) ||
@@ -30,58 +30,58 @@ bool UsesTheStore(const api::CallBody& call) {
 
 }  // namespace
 
-Interceptor::Interceptor(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
-                         kv::History::ReadBlock read_block)
-    : ClientFaults(std::move(doors)),
+Interceptor::Interceptor(std::vector<std::unique_ptr<ClientPort>> ports,
+                         const kv::StateMachine* machine, kv::History::ReadBlock read_block)
+    : ClientFaults(std::move(ports)),
       machine_(machine),
       recorder_(machine, std::move(read_block)) {}
 
-bool Interceptor::BreaksWatches() const {
-  return plan_.breaks_watches() || ClientFaults::BreaksWatches();
+bool Interceptor::IsBreakingWatches() const {
+  return plan_.breaks_watches() || ClientFaults::IsBreakingWatches();
 }
 
-bool Interceptor::IsOfTheTest(const door::ReturnAddress& address) const {
+bool Interceptor::IsTestConnection(const ports::ReturnAddress& address) const {
   return address.port == crashtest::NATIVE_PORT && address.connection == test_connection_;
 }
 
-bool Interceptor::IsCutOff(const door::ReturnAddress& address) const {
-  return HasBit(plan_.cut_off_ports(), address.port) && !IsOfTheTest(address);
+bool Interceptor::IsCutOff(const ports::ReturnAddress& address) const {
+  return HasBit(plan_.cut_off_ports(), address.port) && !IsTestConnection(address);
 }
 
-bool Interceptor::HasTimedOut(const door::ReturnAddress& address, Micros arrived) const {
+bool Interceptor::HasTimedOut(const ports::ReturnAddress& address, Micros arrival_time) const {
   return interrupted_.contains(IdOf(address)) ||
-         system::MonotonicNow() >= arrived + kRequestTimeout;
+         system::MonotonicNow() >= arrival_time + kRequestTimeout;
 }
 
-std::uint32_t Interceptor::WatchPorts() const {
-  std::uint32_t ports = 0;
+std::uint32_t Interceptor::WatchPortMask() const {
+  std::uint32_t mask = 0;
   for (const auto& [port, time] : watch_activity_) {
     const auto first = watches().lower_bound({port, 0, 0});
     const bool is_waiting = first != watches().end() && first->second.port == port;
-    ports |= is_waiting || system::MonotonicNow() < time + kWatchGap ? 1U << port : 0;
+    mask |= is_waiting || system::MonotonicNow() < time + kWatchGap ? 1U << port : 0;
   }
-  return ports;
+  return mask;
 }
 
-void Interceptor::SetFacts(const door::NodeFacts& facts) {
+void Interceptor::SetFacts(const ports::NodeFacts& facts) {
   facts_ = facts;
-  for (std::size_t port = 0; port < doors().size(); ++port) {
-    door::NodeFacts shown = facts;
-    shown.is_intercepted = true;
-    shown.is_frozen = HasBit(plan_.frozen_ports(), port);
+  for (std::size_t port = 0; port < ports().size(); ++port) {
+    ports::NodeFacts reported = facts;
+    reported.is_intercepted = true;
+    reported.is_frozen = HasBit(plan_.frozen_ports(), port);
     if (HasBit(plan_.cut_off_ports(), port)) {
-      shown.leader = 0;
-      shown.revision = cut_off_revision_;
-      shown.leaderless_since = shown.stalled_since = 1;  // Long ago.
+      reported.leader = 0;
+      reported.revision = cut_off_revision_;
+      reported.leaderless_since = reported.stalled_since = 1;  // Long ago.
     }
-    doors()[port]->SetFacts(shown);
+    ports()[port]->SetFacts(reported);
   }
 }
 
-std::optional<door::InboundCall> Interceptor::Next() {
-  for (std::size_t left = kCallsAtOnce; left > 0; --left) {
+std::optional<ports::InboundCall> Interceptor::Next() {
+  for (std::size_t left = kMaxCallsPerNext; left > 0; --left) {
     if (released_.empty()) {
-      std::optional<door::InboundCall> call = ClientFaults::Next();
+      std::optional<ports::InboundCall> call = ClientFaults::Next();
       if (!call) {
         break;
       }
@@ -103,49 +103,50 @@ std::optional<door::InboundCall> Interceptor::Next() {
   return std::nullopt;
 }
 
-bool Interceptor::Admit(const door::InboundCall& call) {
+bool Interceptor::Admit(const ports::InboundCall& call) {
   const auto* const fault = std::get_if<api::FaultCall>(&call.body);
   if (fault == nullptr || fault->kind != api::FaultCall::Kind::kIntercept) {
-    if (!IsOfTheTest(call.address)) {
+    if (!IsTestConnection(call.address)) {
       Record(call);
     }
     return true;
   }
   if (call.address.port == crashtest::NATIVE_PORT) {
-    Intercept(call.address, fault->interception);
+    HandleTestPoll(call.address, fault->interception);
     return false;
   }
-  crashtest::CallRecord refused;  // See Port::RefuseWithoutLeader, in the etcd port.
-  refused.set_name(fault->interception);
-  refused.set_outcome("no leader, which it requires");
-  refused.set_has_failed(true);
-  refused.set_port(static_cast<std::uint32_t>(call.address.port));
-  recorder_.Report(&refused);
+  crashtest::CallRecord rejected;  // See Port::RejectWithoutLeader, in the etcd port.
+  rejected.set_name(fault->interception);
+  rejected.set_outcome("no leader, which it requires");
+  rejected.set_has_failed(true);
+  rejected.set_port(static_cast<std::uint32_t>(call.address.port));
+  recorder_.Report(&rejected);
   ClientFaults::Reply(call.address, api::FaultDone{});
   return false;
 }
 
-void Interceptor::Intercept(const door::ReturnAddress& from, const std::string& encoded) {
+void Interceptor::HandleTestPoll(const ports::ReturnAddress& from, const std::string& encoded) {
   Plan plan;
   if (!plan.ParseFromString(encoded)) {
-    return ClientFaults::Reply(from, api::AnswerOf(Status::Usage("the interception is malformed")));
+    return ClientFaults::Reply(
+        from, api::AnswerFromStatus(Status::Usage("the interception is malformed")));
   }
   test_connection_ = from.connection;
   cut_off_revision_ = plan_.cut_off_ports() == 0 ? machine_->revision() : cut_off_revision_;
   plan_ = std::move(plan);
   SetFacts(facts_);
-  std::vector<door::ReturnAddress> interrupted;
+  std::vector<ports::ReturnAddress> interrupted;
   ListInterrupted(&interrupted);
   interrupted_.clear();
   std::ranges::transform(interrupted, std::inserter(interrupted_, interrupted_.end()), IdOf);
   released_.swap(held_);  // `released_` is empty, or Next would not have taken this call.
-  SettleHeldReply();
+  MaybeSendHeldReply();
   crashtest::InterceptedCalls calls = recorder_.RecordsAfter(plan_.received());
-  calls.set_watch_ports(WatchPorts());
+  calls.set_watch_ports(WatchPortMask());
   ClientFaults::Reply(from, api::FaultDone{.words = {}, .calls = calls.SerializeAsString()});
 }
 
-void Interceptor::SettleHeldReply() {
+void Interceptor::MaybeSendHeldReply() {
   if (!held_reply_) {
     return;
   }
@@ -155,7 +156,7 @@ void Interceptor::SettleHeldReply() {
       return;
     }
     // cairn's own client has its own timeout, and retries a write until then.
-    body = to.port == crashtest::NATIVE_PORT ? body : InjectedRefusal(Code::kUnknownOutcome);
+    body = to.port == crashtest::NATIVE_PORT ? body : InjectedError(Code::kUnknownOutcome);
     record.set_has_timed_out(true);
     record.set_took(system::MonotonicNow() - record.time());
     recorder_.Report(&record);
@@ -164,7 +165,7 @@ void Interceptor::SettleHeldReply() {
   held_reply_.reset();
 }
 
-void Interceptor::Record(const door::InboundCall& call) {
+void Interceptor::Record(const ports::InboundCall& call) {
   const bool is_native = call.address.port == crashtest::NATIVE_PORT;
   RecordedCall recorded{DescribeCall(call.body, is_native, plan_.prefix())};
   crashtest::CallRecord& record = recorded.record;
@@ -173,21 +174,21 @@ void Interceptor::Record(const door::InboundCall& call) {
     return;
   }
   record.set_port(static_cast<std::uint32_t>(call.address.port));
-  if (const api::RangeCall* const watch = WatchIn(call)) {
-    recorded.watches_after = watch->revision;
+  if (const api::RangeCall* const watch = AsWatchCall(call)) {
+    recorded.watch_revision = watch->revision;
   }
   recorded.is_retransmission = record.request() != 0 && !requests_.insert(record.request()).second;
   if (record.kind() != crashtest::NOTE && !recorded.is_retransmission) {
-    record.set_has_watch(WatchPorts() != 0);
+    record.set_has_watch(WatchPortMask() != 0);
     recorder_.ReportArrival(call.body, &record);
   }
   recorded_[IdOf(call.address)] = std::move(recorded);
 }
 
 Interceptor::Decision Interceptor::Decide(PendingCall* pending) {
-  door::InboundCall& call = pending->call;
-  const door::ReturnAddress address = call.address;
-  if (!UsesTheStore(call.body) || IsOfTheTest(address)) {
+  ports::InboundCall& call = pending->call;
+  const ports::ReturnAddress address = call.address;
+  if (!AccessesStore(call.body) || IsTestConnection(address)) {
     return Decision::kServe;
   }
   const auto found = recorded_.find(IdOf(address));
@@ -199,20 +200,20 @@ Interceptor::Decision Interceptor::Decide(PendingCall* pending) {
   }
   const auto* const write = std::get_if<api::Write>(&call.body);
   if (is_target && write != nullptr && plan_.action() == Plan::HOLD && plan_.times_out() &&
-      HasTimedOut(address, pending->arrived)) {
+      HasTimedOut(address, pending->arrival_time)) {
     recorded->record.set_has_timed_out(true);
     recorded->record.set_outcome("not applied yet");
     crashtest::Write* const dropped = recorded->record.mutable_dropped();
     dropped->set_op(static_cast<std::uint32_t>(write->request.op));
     dropped->set_key(write->request.key);
     dropped->set_value(write->request.value);
-    Reply(address, InjectedRefusal(Code::kUnknownOutcome));
+    Reply(address, InjectedError(Code::kUnknownOutcome));
     return Decision::kAnswered;
   }
   if (recorded != nullptr && MustHold(*recorded)) {
     return Decision::kHold;
   }
-  if (const api::RangeCall* const watch = WatchIn(call)) {
+  if (const api::RangeCall* const watch = AsWatchCall(call)) {
     watch_activity_[address.port] = system::MonotonicNow();
     if (watch->count_only && address.port != crashtest::NATIVE_PORT) {  // It announces a watch.
       Reply(address, api::RangePart{.revision = IsCutOff(address) ? cut_off_revision_
@@ -224,7 +225,7 @@ Interceptor::Decision Interceptor::Decide(PendingCall* pending) {
     return DecideCutOff(pending, recorded);
   }
   return is_target && plan_.action() == Plan::SERVE_STALE && recorded->record.stale_revision() != 0
-             ? ReadThePast(&call, recorded->record.stale_revision(), recorded)
+             ? ReadAtRevision(&call, recorded->record.stale_revision(), recorded)
              : Decision::kServe;
 }
 
@@ -243,17 +244,18 @@ bool Interceptor::MustHold(const RecordedCall& recorded) const {
 }
 
 Interceptor::Decision Interceptor::DecideCutOff(PendingCall* pending, RecordedCall* recorded) {
-  door::InboundCall& call = pending->call;
+  ports::InboundCall& call = pending->call;
   const bool is_native = call.address.port == crashtest::NATIVE_PORT;
-  if (const api::RangeCall* const watch = WatchIn(call)) {
+  if (const api::RangeCall* const watch = AsWatchCall(call)) {
     if (watch->revision < cut_off_revision_) {
       return Decision::kServe;
     }
-    if (system::MonotonicNow() < pending->arrived + Micros{watch->wait_ms} * 1000 &&
+    if (system::MonotonicNow() < pending->arrival_time + Micros{watch->wait_ms} * 1000 &&
         !interrupted_.contains(IdOf(call.address))) {
       return Decision::kHold;
     }
-    Reply(call.address, api::RangePart{.revision = watch->revision, .place = watch->place});
+    Reply(call.address,
+          api::RangePart{.revision = watch->revision, .change_offset = watch->change_offset});
     return Decision::kAnswered;
   }
   const auto* const range = std::get_if<api::RangeCall>(&call.body);
@@ -261,19 +263,19 @@ Interceptor::Decision Interceptor::DecideCutOff(PendingCall* pending, RecordedCa
       (range != nullptr && !api::NeedsReadPoint(*range, cut_off_revision_))) {
     return recorded != nullptr && machine_->revision() > cut_off_revision_ &&
                    !KeysOfSerializableRead(call.body, is_native).empty()
-               ? ReadThePast(&call, cut_off_revision_, recorded)
+               ? ReadAtRevision(&call, cut_off_revision_, recorded)
                : Decision::kServe;
   }
   // cairn's own client waits by itself, and tries other nodes meanwhile.
-  if (!is_native && !HasTimedOut(call.address, pending->arrived)) {
+  if (!is_native && !HasTimedOut(call.address, pending->arrival_time)) {
     return Decision::kHold;
   }
-  Reply(call.address, InjectedRefusal());
+  Reply(call.address, InjectedError());
   return Decision::kAnswered;
 }
 
-Interceptor::Decision Interceptor::ReadThePast(door::InboundCall* call, Revision revision,
-                                               RecordedCall* recorded) {
+Interceptor::Decision Interceptor::ReadAtRevision(ports::InboundCall* call, Revision revision,
+                                                  RecordedCall* recorded) {
   if (const auto* read = std::get_if<api::StaleRead>(&call->body)) {
     recorded->needs_answer = true;
     call->body = api::RangeCall{.from = read->key, .to = api::KeyAfter(read->key), .stale = true};
@@ -288,11 +290,11 @@ Interceptor::Decision Interceptor::ReadThePast(door::InboundCall* call, Revision
     return Decision::kAnswered;
   }
   range.view = api::View::kAt;
-  range.goes_on = true;  // A compaction since the call's arrival must not fail it.
+  range.is_continuation = true;  // A compaction since the call's arrival must not fail it.
   return Decision::kServe;
 }
 
-api::ReplyBody Interceptor::CutOffReply(const door::ReturnAddress& to, api::ReplyBody body) const {
+api::ReplyBody Interceptor::CutOffReply(const ports::ReturnAddress& to, api::ReplyBody body) const {
   if (auto* const report = std::get_if<api::StatusReport>(&body)) {
     report->replica.role = api::NodeRole::kFollower;
     report->replica.leader = 0;
@@ -301,30 +303,30 @@ api::ReplyBody Interceptor::CutOffReply(const door::ReturnAddress& to, api::Repl
   }
   const auto found = recorded_.find(IdOf(to));
   auto* const part = std::get_if<api::RangePart>(&body);
-  if (part != nullptr && found != recorded_.end() && found->second.watches_after &&
+  if (part != nullptr && found != recorded_.end() && found->second.watch_revision &&
       part->revision >= cut_off_revision_) {
     std::erase_if(part->entries,
                   [this](const api::Entry& event) { return event.revision > cut_off_revision_; });
     part->previous.resize(std::min(part->previous.size(), part->entries.size()));
     part->revision =
-        std::max(cut_off_revision_, std::min(part->revision, *found->second.watches_after));
-    part->place = 0;
+        std::max(cut_off_revision_, std::min(part->revision, *found->second.watch_revision));
+    part->change_offset = 0;
   }
   return body;
 }
 
-void Interceptor::Reply(const door::ReturnAddress& to, const api::ReplyBody& body) {
-  IsCutOff(to) ? Answer(to, CutOffReply(to, body)) : Answer(to, body);
+void Interceptor::Reply(const ports::ReturnAddress& to, const api::ReplyBody& body) {
+  IsCutOff(to) ? RecordAndReply(to, CutOffReply(to, body)) : RecordAndReply(to, body);
 }
 
-void Interceptor::Answer(const door::ReturnAddress& to, const api::ReplyBody& body) {
+void Interceptor::RecordAndReply(const ports::ReturnAddress& to, const api::ReplyBody& body) {
   auto entry = recorded_.extract(IdOf(to));
   if (entry.empty() || entry.mapped().is_retransmission) {
     return ClientFaults::Reply(to, body);
   }
   crashtest::CallRecord& record = entry.mapped().record;
   const auto* const part = std::get_if<api::RangePart>(&body);
-  if (entry.mapped().watches_after && part != nullptr && !part->entries.empty()) {
+  if (entry.mapped().watch_revision && part != nullptr && !part->entries.empty()) {
     watch_activity_[to.port] = system::MonotonicNow();
   }
   DescribeReply(body, &record);

@@ -19,64 +19,64 @@ namespace cairn::node {
 class Interceptor final : public ClientFaults {
  public:
   /// Requires: `ports` is in the order of crashtest::PortIndex, and `machine` outlives this object.
-  Interceptor(std::vector<std::unique_ptr<Door>> doors, const kv::StateMachine* machine,
+  Interceptor(std::vector<std::unique_ptr<ClientPort>> ports, const kv::StateMachine* machine,
               kv::History::ReadBlock read_block);
 
   [[nodiscard]] bool MayReceive() override {
     return !released_.empty() || ClientFaults::MayReceive();
   }
-  std::optional<door::InboundCall> Next() override;
-  void Reply(const door::ReturnAddress& to, const api::ReplyBody& body) override;
-  void ReplyWithRange(const door::ReturnAddress& to, api::RangePart&& part) override {
+  std::optional<ports::InboundCall> Next() override;
+  void Reply(const ports::ReturnAddress& to, const api::ReplyBody& body) override;
+  void ReplyWithRange(const ports::ReturnAddress& to, api::RangePart&& part) override {
     Reply(to, std::move(part));
   }
-  void SetFacts(const door::NodeFacts& facts) override;
+  void SetFacts(const ports::NodeFacts& facts) override;
 
  private:
   struct RecordedCall {
     crashtest::CallRecord record;
     bool is_retransmission = false;
     bool needs_answer = false;  // A StaleRead was turned into a RangeCall.
-    std::optional<Revision> watches_after = std::nullopt;
+    std::optional<Revision> watch_revision = std::nullopt;
   };
   struct PendingCall {
-    door::InboundCall call;
-    Micros arrived = 0;
+    ports::InboundCall call;
+    Micros arrival_time = 0;
   };
   struct HeldReply {
-    door::ReturnAddress to;
+    ports::ReturnAddress to;
     api::ReplyBody body;
     crashtest::CallRecord record;
   };
   enum class Decision : std::uint8_t { kServe, kHold, kAnswered };
 
-  [[nodiscard]] bool BreaksWatches() const override;
-  [[nodiscard]] bool IsOfTheTest(const door::ReturnAddress& address) const;
-  [[nodiscard]] bool IsCutOff(const door::ReturnAddress& address) const;
+  [[nodiscard]] bool IsBreakingWatches() const override;
+  [[nodiscard]] bool IsTestConnection(const ports::ReturnAddress& address) const;
+  [[nodiscard]] bool IsCutOff(const ports::ReturnAddress& address) const;
   /// Returns true if the client has given up, or if a real node would have.
-  [[nodiscard]] bool HasTimedOut(const door::ReturnAddress& address, Micros arrived) const;
+  [[nodiscard]] bool HasTimedOut(const ports::ReturnAddress& address, Micros arrival_time) const;
   /// Returns a bit mask of the ports that have an open watch.
-  [[nodiscard]] std::uint32_t WatchPorts() const;
+  [[nodiscard]] std::uint32_t WatchPortMask() const;
 
   /// Records a client's call. Answers a call that is meant for this class, and then returns false.
-  [[nodiscard]] bool Admit(const door::InboundCall& call);
-  void Intercept(const door::ReturnAddress& from, const std::string& encoded);
-  void SettleHeldReply();
-  void Record(const door::InboundCall& call);
+  [[nodiscard]] bool Admit(const ports::InboundCall& call);
+  void HandleTestPoll(const ports::ReturnAddress& from, const std::string& encoded);
+  void MaybeSendHeldReply();
+  void Record(const ports::InboundCall& call);
   [[nodiscard]] Decision Decide(PendingCall* pending);
   [[nodiscard]] bool MustHold(const RecordedCall& recorded) const;
   /// Treats the call as a node without a majority would. `recorded` may be null.
   [[nodiscard]] Decision DecideCutOff(PendingCall* pending, RecordedCall* recorded);
-  [[nodiscard]] Decision ReadThePast(door::InboundCall* call, Revision revision,
-                                     RecordedCall* recorded);
+  [[nodiscard]] Decision ReadAtRevision(ports::InboundCall* call, Revision revision,
+                                        RecordedCall* recorded);
   /// Returns the reply without what a node that is cut off would not know.
-  [[nodiscard]] api::ReplyBody CutOffReply(const door::ReturnAddress& to,
+  [[nodiscard]] api::ReplyBody CutOffReply(const ports::ReturnAddress& to,
                                            api::ReplyBody body) const;
-  void Answer(const door::ReturnAddress& to, const api::ReplyBody& body);
+  void RecordAndReply(const ports::ReturnAddress& to, const api::ReplyBody& body);
 
   const kv::StateMachine* const machine_;
   CallRecorder recorder_;
-  door::NodeFacts facts_;
+  ports::NodeFacts facts_;
   std::uint64_t test_connection_ = 0;
   crashtest::Interception plan_;
   Revision cut_off_revision_ = 0;  // The store's revision when the ports were cut off.

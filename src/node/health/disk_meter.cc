@@ -12,61 +12,62 @@ namespace cairn::node {
 namespace {
 
 /// Returns when to repeat a job that took `took` of CPU time.
-Micros NextMeasurement(Micros took) {
-  constexpr Micros kRestFactor = 200;
-  return system::MonotonicNow() + std::max(kSecond, kRestFactor * took);
+Micros NextMeasurementTime(Micros took) {
+  constexpr Micros kIdleFactor = 200;
+  return system::MonotonicNow() + std::max(kSecond, kIdleFactor * took);
 }
 
 }  // namespace
 
 DiskMeter::DiskMeter(const DurableState* durable) : durable_(durable) {
   if (const std::shared_ptr<storage::CheckpointFile> file = durable->base->get()) {
-    use_.live = file->index()->file_bytes();
+    usage_.live = file->index()->file_bytes();
   }
   MeasureFolders();
   worker_.Post([] {});  // Starts the thread now, so that a failure occurs at startup.
 }
 
-void DiskMeter::Look(Micros now) {
+void DiskMeter::Poll(Micros now) {
   if (worker_.IsBusy()) {
     return;
   }
-  if (weight_ == nullptr && IsWeighingDue(now)) {
-    weighed_ = durable_->machine->applied();
-    weight_ = std::make_unique<storage::StateWeight>(durable_->state.get());
+  if (scan_ == nullptr && IsScanDue(now)) {
+    scanned_slot_ = durable_->machine->applied();
+    scan_ = std::make_unique<storage::StateWeight>(durable_->state.get());
   }
-  if (weight_ != nullptr && weight_->NoteSome()) {
-    worker_.Post([this] { Weigh(0); });
+  if (scan_ != nullptr && scan_->ScanOverlays()) {
+    worker_.Post([this] { ScanChunk(0); });
   } else if (now >= measure_at_) {
     worker_.Post([this] { MeasureFolders(); });
   }
 }
 
-bool DiskMeter::IsWeighingDue(Micros now) {
-  if (weighed_ == durable_->machine->applied()) {
+bool DiskMeter::IsScanDue(Micros now) {
+  if (scanned_slot_ == durable_->machine->applied()) {
     return false;
   }
   // A new base that is much smaller shows that the last result is outdated.
   const Slot base = durable_->base->slot();
-  const bool has_shrunk = std::exchange(base_, base) != base &&
-                          2 * durable_->base->get()->index()->file_bytes() < rows_.value_or(0);
-  return now >= weigh_at_ || has_shrunk;
+  const bool has_shrunk =
+      std::exchange(base_, base) != base &&
+      2 * durable_->base->get()->index()->file_bytes() < state_bytes_.value_or(0);
+  return now >= scan_at_ || has_shrunk;
 }
 
-api::DiskUse DiskMeter::use() const {
+api::DiskUse DiskMeter::usage() const {
   const std::lock_guard lock(mutex_);
-  api::DiskUse use = use_;
-  use.live = rows_ ? *rows_ + use.history : use.live;
+  api::DiskUse use = usage_;
+  use.live = state_bytes_ ? *state_bytes_ + use.history : use.live;
   return use;
 }
 
-Slot DiskMeter::differed() const {
+Slot DiskMeter::mismatch_slot() const {
   const std::lock_guard lock(mutex_);
-  return differed_;
+  return mismatch_slot_;
 }
 
 void DiskMeter::MeasureFolders() {
-  const Micros began = system::ThreadTime();
+  const Micros began = system::ThreadCpuTime();
   const auto space = [this](const char* name) {
     return storage::SpaceOf(durable_->directory.Sub(name));
   };
@@ -76,31 +77,31 @@ void DiskMeter::MeasureFolders() {
                    .history = space("history"),
                    .checkpoints = space("checkpoints")};
   use.total = use.ledger + use.state + use.versions + use.history + use.checkpoints;
-  const Slot differed = storage::LastWrongCheckpoint(durable_->directory.path());
-  measure_at_ = NextMeasurement(system::ThreadTime() - began);
+  const Slot mismatch_slot = storage::LastWrongCheckpoint(durable_->directory.path());
+  measure_at_ = NextMeasurementTime(system::ThreadCpuTime() - began);
   const std::lock_guard lock(mutex_);
-  use.live = use_.live;
-  use_ = use;
-  differed_ = differed;
+  use.live = usage_.live;
+  usage_ = use;
+  mismatch_slot_ = mismatch_slot;
 }
 
-void DiskMeter::Weigh(Micros took) {
+void DiskMeter::ScanChunk(Micros took) {
   if (system::MonotonicNow() >= measure_at_) {
     MeasureFolders();
   }
-  const Micros began = system::ThreadTime();
-  const bool is_done = weight_->ReadSome();
-  took += system::ThreadTime() - began;
+  const Micros began = system::ThreadCpuTime();
+  const bool is_done = scan_->ScanDatabase();
+  took += system::ThreadCpuTime() - began;
   if (!is_done) {
-    return worker_.Post([this, took] { Weigh(took); });
+    return worker_.Post([this, took] { ScanChunk(took); });
   }
-  if (weight_->bytes()) {
+  if (scan_->bytes()) {
     const std::lock_guard lock(mutex_);
-    rows_ = weight_->bytes();
-    keys_ = weight_->keys();
+    state_bytes_ = scan_->bytes();
+    keys_ = scan_->keys();
   }
-  weigh_at_ = NextMeasurement(took);
-  weight_.reset();
+  scan_at_ = NextMeasurementTime(took);
+  scan_.reset();
 }
 
 }  // namespace cairn::node

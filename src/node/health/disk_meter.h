@@ -23,36 +23,36 @@ class DiskMeter {
   explicit DiskMeter(const DurableState* durable);
 
   /// Starts due jobs. Call it once per tick, on the state's thread. `now` is monotonic.
-  void Look(Micros now);
+  void Poll(Micros now);
 
   /// Until the first scan ends, the size of the base's file is reported as the live data.
-  [[nodiscard]] api::DiskUse use() const;
+  [[nodiscard]] api::DiskUse usage() const;
   /// Returns the number of keys at the last scan, or 0 before the first.
   [[nodiscard]] std::uint64_t keys() const { return keys_; }
   /// Returns api::StatusReport::differed. Deleting that checkpoint from quarantine/ resets it to 0.
-  [[nodiscard]] Slot differed() const;
+  [[nodiscard]] Slot mismatch_slot() const;
 
  private:
-  [[nodiscard]] bool IsWeighingDue(Micros now);
+  [[nodiscard]] bool IsScanDue(Micros now);
   /// Reads one chunk of the state and posts the next as a new job, so that shutdown waits for at
   /// most one chunk. `took` is the CPU time of the earlier chunks.
-  void Weigh(Micros took);
+  void ScanChunk(Micros took);
   void MeasureFolders();
 
   const DurableState* durable_;
   // Used only by the event loop.
-  std::optional<Slot> weighed_;  // The applied slot when the last scan began.
-  Slot base_ = 0;                // As of the last IsScanDue.
+  std::optional<Slot> scanned_slot_;  // The applied slot when the last scan began.
+  Slot base_ = 0;                     // As of the last IsScanDue.
   // The loop uses the next three members only while the worker is idle.
-  std::unique_ptr<storage::StateWeight> weight_;
+  std::unique_ptr<storage::StateWeight> scan_;
   Micros measure_at_ = 0;
-  Micros weigh_at_ = 0;
+  Micros scan_at_ = 0;
   std::atomic<std::uint64_t> keys_ = 0;
 
   mutable std::mutex mutex_;  // Guards the next three members.
-  api::DiskUse use_;
-  std::optional<std::uint64_t> rows_;  // The result of the last scan.
-  Slot differed_ = 0;
+  api::DiskUse usage_;
+  std::optional<std::uint64_t> state_bytes_;  // The result of the last scan.
+  Slot mismatch_slot_ = 0;
   system::Worker worker_;  // Declared last, because its thread uses the other members.
 };
 

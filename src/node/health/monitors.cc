@@ -10,28 +10,28 @@
 namespace cairn::node {
 
 void Monitors::PollClock(const api::ReplicaStatus& status, Micros now) {
-  if (const auto warning = clock_.Complaint(status.ahead, status.skew, now)) {
+  if (const auto warning = clock_.Poll(status.ahead, status.skew, now)) {
     spdlog::warn(*warning);
   }
 }
 
-void Monitors::PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Micros now) {
+void Monitors::PollLinks(bool is_formed, const std::vector<NodeId>& ignored, Micros now) {
   const Members& members = replica_->members();
   const bool is_member = replica_->removed() == 0 && members.Find(self_) != nullptr;
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     const bool expected = is_member && node != self_ && members.Find(node) != nullptr &&
-                          !peers_->IsCut(node) && std::ranges::count(left_out, node) == 0;
+                          !peers_->IsCut(node) && std::ranges::count(ignored, node) == 0;
     const bool hears = expected && replica_->Hears(node);
-    const system::LogPeer about{node};
+    const system::ScopedLogPeers log_peer{node};
     if (!expected || !is_formed) {
       silence_.Forget(node);
-    } else if (const auto news = silence_.Look(node, hears, now)) {
-      spdlog::warn(*news);
+    } else if (const auto warning = silence_.Poll(node, hears, now)) {
+      spdlog::warn(*warning);
     }
     // A peer whose messages arrive but are rejected is logged by ReportRejectedSenders.
     if (!expected || (!hears && replica_->fencing().LinkTo(node) != api::LinkState::kSilent)) {
       one_way_.Forget(node);
-    } else if (one_way_.Look({node, hears, peers_->Reaches(node)}, now)) {
+    } else if (one_way_.Poll({node, hears, peers_->Reaches(node)}, now)) {
       spdlog::warn(DescribeOneWayLink(node));
     }
   }
@@ -41,8 +41,8 @@ std::string Monitors::DescribeOneWayLink(NodeId node) const {
   // `cairn member update` needs a majority. The node that has moved knows only whether its new
   // address is recorded yet.
   const bool update_helps =
-      replica_->members().changed != 0 &&
-      (replica_->Hears(node) ? replica_->Report().quorum : settings_->runs_elsewhere());
+      replica_->members().changed_slot != 0 &&
+      (replica_->Hears(node) ? replica_->Report().quorum : settings_->has_moved());
   return one_way_.Describe(node, peers_->AddressesOf(node), update_helps);
 }
 
@@ -54,7 +54,7 @@ void Monitors::AddLinkNotes(std::vector<std::string>* notes) const {
 
 void Monitors::AddHostNotes(std::vector<std::string>* notes) const {
   std::ranges::move(certificates_->Notes(), std::back_inserter(*notes));
-  for (const auto& note : {storage_.slow_disk(), storage_.unreadable(), clock_.words()}) {
+  for (const auto& note : {storage_.slow_disk_warning(), storage_.read_error(), clock_.warning()}) {
     if (note) {
       notes->push_back(*note);
     }
@@ -63,13 +63,13 @@ void Monitors::AddHostNotes(std::vector<std::string>* notes) const {
 
 void Monitors::SetMetrics(Metrics* metrics) {
   const Scrub& scrub = storage_.scrub();
-  metrics->Set(Figure::kDiskFree, storage_.disk().free_bytes());
+  metrics->Set(Metric::kDiskFree, storage_.disk().free_bytes());
   if (std::exchange(scrub_passes_, scrub.passes()) != scrub.passes()) {
-    metrics->Set(Figure::kScrubPasses, scrub_passes_);
-    metrics->Set(Figure::kScrubTime, system::WallNow() / kSecond);
+    metrics->Set(Metric::kScrubPasses, scrub_passes_);
+    metrics->Set(Metric::kScrubTime, system::WallNow() / kSecond);
   }
-  metrics->Set(Figure::kScrubVerified, scrub.verified());
-  metrics->Set(Figure::kScrubBlocks, scrub.all());
+  metrics->Set(Metric::kScrubVerified, scrub.verified());
+  metrics->Set(Metric::kScrubBlocks, scrub.total());
 }
 
 }  // namespace cairn::node

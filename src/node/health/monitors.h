@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "net/peers/peer_network.h"
-#include "node/health/certificate_watch.h"
-#include "node/health/clock_watch.h"
-#include "node/health/memory_watch.h"
-#include "node/health/one_way_watch.h"
-#include "node/health/peer_watch.h"
+#include "node/health/certificate_monitor.h"
+#include "node/health/clock_monitor.h"
+#include "node/health/one_way_link_monitor.h"
+#include "node/health/peer_monitor.h"
+#include "node/health/storage_monitor.h"
 #include "node/settings.h"
 
 namespace cairn::node {
@@ -22,7 +22,7 @@ class Monitors {
  public:
   /// The raw pointers are not owned. `keeps_reserve` is passed to StorageMonitor.
   Monitors(replica::Replica* replica, DurableState* durable, const net::PeerNetwork* peers,
-           const Settings* settings, std::shared_ptr<CertificateWatch> certificates,
+           const Settings* settings, std::shared_ptr<CertificateMonitor> certificates,
            bool keeps_reserve)
       : self_(durable->directory.identity().node),
         replica_(replica),
@@ -35,16 +35,16 @@ class Monitors {
   void PollClock(const api::ReplicaStatus& status, Micros now);
   /// Logs silent peers and one-way links, except for the peers in `ignored`. Reports no silence
   /// until the cluster has formed. `now` is on the replica's clock.
-  void PollLinks(bool is_formed, const std::vector<NodeId>& left_out, Micros now);
+  void PollLinks(bool is_formed, const std::vector<NodeId>& ignored, Micros now);
 
   void AddLinkNotes(std::vector<std::string>* notes) const;
   void AddHostNotes(std::vector<std::string>* notes) const;
   /// Sets the metrics of the disk and the scrub.
   void SetMetrics(Metrics* metrics);
 
-  [[nodiscard]] CertificateWatch& certificates() { return *certificates_; }
-  [[nodiscard]] MemoryWatch& storage() { return storage_; }
-  [[nodiscard]] const MemoryWatch& storage() const { return storage_; }
+  [[nodiscard]] CertificateMonitor& certificates() { return *certificates_; }
+  [[nodiscard]] StorageMonitor& storage() { return storage_; }
+  [[nodiscard]] const StorageMonitor& storage() const { return storage_; }
 
  private:
   [[nodiscard]] std::string DescribeOneWayLink(NodeId node) const;
@@ -53,11 +53,11 @@ class Monitors {
   replica::Replica* replica_;
   const net::PeerNetwork* peers_;
   const Settings* settings_;
-  std::shared_ptr<CertificateWatch> certificates_;  // Shared with the threads of the HTTP ports.
-  MemoryWatch storage_;
-  ClockWatch clock_;
-  PeerWatch silence_;
-  OneWayWatch one_way_{self_};
+  std::shared_ptr<CertificateMonitor> certificates_;  // Shared with the threads of the HTTP ports.
+  StorageMonitor storage_;
+  ClockMonitor clock_;
+  PeerMonitor silence_;
+  OneWayLinkMonitor one_way_{self_};
   std::uint64_t scrub_passes_ = 0;  // At the last SetMetrics.
 };
 

@@ -25,13 +25,13 @@ class Scrub {
  public:
   /// Corruption in the state's files if `in_state`, or else in the ledger.
   struct Damage {
-    bool of_state = false;
+    bool in_state = false;
     Status problem;
   };
   /// Starts the thread. `ledger`, `state` and `base`, which may be null, must outlive this object.
   /// `log` is as for SetTop, and its first block must be decided and durable.
   Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
-        double rest_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);
+        double interval_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);
   ~Scrub();
   Scrub(const Scrub&) = delete;
   Scrub& operator=(const Scrub&) = delete;
@@ -42,43 +42,43 @@ class Scrub {
   void SetTop(const paxos::Log& log);
   /// Return the progress of the current pass in blocks, and the number of completed passes.
   [[nodiscard]] Slot verified() const { return verified_; }
-  [[nodiscard]] Slot all() const { return all_; }
+  [[nodiscard]] Slot total() const { return total_; }
   [[nodiscard]] std::uint64_t passes() const { return passes_; }
   /// Returns the corruption that the scrub has found, only once; the scrub stops when it finds any.
   /// Otherwise returns the corruption that another reader of the ledger has found.
   std::optional<Damage> TakeDamage();
   /// Returns the last read error that does not prove corruption, such as a file that can't be
   /// opened. The next pass retries, and a pass without errors clears the result.
-  [[nodiscard]] std::optional<Status> trouble() const;
+  [[nodiscard]] std::optional<Status> read_error() const;
 
  private:
   void Run();
   // The methods that return bool return false if the thread must exit.
-  bool Pass();
-  bool WalkChain(Slot top, const Hash& hash);
-  void VerifyBase(const storage::CheckpointProgress& goes_on);
+  bool RunPass();
+  bool VerifyChain(Slot top, const Hash& hash);
+  void VerifyBase(const storage::CheckpointProgress& on_progress);
   /// Records a read error or corruption. Corruption ends the thread.
-  bool Judge(bool of_state, const Status& problem);
+  bool RecordError(bool in_state, const Status& problem);
   /// Sleeps after work that started at `began`, to limit both bytes per second and CPU share.
-  bool Rest(std::size_t bytes, Micros began);
-  bool Pause(double seconds);
+  bool Throttle(std::size_t bytes, Micros began);
+  bool Sleep(double seconds);
 
   const storage::Ledger* ledger_;
   const storage::State* state_;
   const storage::BaseFile* base_;
-  const double rest_seconds_;
+  const double interval_seconds_;
   std::atomic<Slot> verified_ = 0;
-  std::atomic<Slot> all_ = 0;
+  std::atomic<Slot> total_ = 0;
   std::atomic<std::uint64_t> passes_ = 0;
 
   mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  bool leave_ = false;
+  std::condition_variable stop_signal_;
+  bool stop_ = false;
   Slot top_;
-  Hash hash_;
+  Hash top_hash_;
   std::optional<Damage> damage_;
-  std::optional<Status> trouble_;
-  bool pass_had_trouble_ = false;
+  std::optional<Status> read_error_;
+  bool pass_had_error_ = false;
   std::thread thread_;
 };
 

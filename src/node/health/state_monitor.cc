@@ -10,12 +10,12 @@
 namespace cairn::node {
 
 Status StateMonitor::Poll() {
-  if (std::string text = DescribeDifferences(); text != logged_) {
-    logged_ = std::move(text);
-    if (logged_.empty()) {
+  if (std::string text = DescribeDifferences(); text != logged_differences_) {
+    logged_differences_ = std::move(text);
+    if (logged_differences_.empty()) {
       spdlog::info("no member's state differs from this node's any more");
     } else {
-      spdlog::error("THE STATES DIFFER: {}", logged_);
+      spdlog::error("THE STATES DIFFER: {}", logged_differences_);
     }
   }
   const std::optional<Result<std::uint64_t>> digest = hasher_ ? hasher_->Poll() : std::nullopt;
@@ -49,7 +49,7 @@ std::string StateMonitor::DescribeDifferences() const {
                                 "rebuild, stop the node, and run `cairn verify` on its directory";
 }
 
-void StateMonitor::Describe(api::StatusReport* report) const {
+void StateMonitor::AddToReport(api::StatusReport* report) const {
   report->comparison = comparison_->Report();
   report->comparison.hashed_bytes = hasher_ ? hasher_->bytes() : 0;
   if (const std::string text = DescribeDifferences(); !text.empty()) {

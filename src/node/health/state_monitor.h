@@ -22,8 +22,8 @@ class StateMonitor {
   /// Advances the hashing. Returns kIntegrity if the state is corrupt. Call it once per tick.
   [[nodiscard]] Status Poll();
   /// Returns true while the hashing needs frequent ticks.
-  [[nodiscard]] bool AwaitsTicks() const { return hasher_ != nullptr && hasher_->is_copying(); }
-  void Describe(api::StatusReport* report) const;
+  [[nodiscard]] bool NeedsTicks() const { return hasher_ != nullptr && hasher_->is_copying(); }
+  void AddToReport(api::StatusReport* report) const;
 
  private:
   /// Returns an empty string if no state differs.
@@ -32,7 +32,7 @@ class StateMonitor {
   replica::StateComparison* comparison_;
   storage::State* state_;
   std::unique_ptr<storage::StateHasher> hasher_;
-  std::string logged_;  // The last result of DescribeDifferences.
+  std::string logged_differences_;  // The last result of DescribeDifferences.
 };
 
 }  // namespace cairn::node

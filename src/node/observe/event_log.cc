@@ -21,18 +21,18 @@ EventLog::EventLog(const replica::Replica* replica, const DurableState* durable,
       replica_events_(LogInfo) {}
 
 void EventLog::Poll(const api::ReplicaStatus& status, Micros now) {
-  members_.Look(replica_->members());
+  members_.Poll(replica_->members());
   on_status_(status);
   if (status.applied > 0 && std::exchange(version_, status.version) < status.version) {
     spdlog::info("the cluster version is now {}", status.version);
   }
   const bool is_recovering = recovery_.is_running();
   recovery_.Poll(status, now);
-  situation_.Log(status, is_recovering, now);
-  replica_events_.Look({.status = status,
+  condition_.Log(status, is_recovering, now);
+  replica_events_.Poll({.status = status,
                         .leadership = replica_->leadership(),
-                        .fetched = replica_->transfer().learner().fetched(),
-                        .who = durable_->machine->incarnations(),
+                        .fetched = replica_->transfer().block_fetcher().fetched(),
+                        .incarnations = durable_->machine->incarnations(),
                         .confirmed = replica_->ConfirmedVoters(),
                         .is_recovering = is_recovering},
                        now);

@@ -4,10 +4,10 @@
 
 #include <functional>
 
-#include "node/observe/member_news.h"
-#include "node/observe/news.h"
+#include "node/observe/condition_logger.h"
+#include "node/observe/member_logger.h"
 #include "node/observe/recovery_report.h"
-#include "node/observe/situation_news.h"
+#include "node/observe/replica_event_logger.h"
 
 namespace cairn::node {
 
@@ -21,7 +21,7 @@ class EventLog {
            Micros now);
 
   /// Call it after the replica has handled the message.
-  void OnMessage(const replica::Inbound& inbound) { recovery_.NoteMessage(inbound); }
+  void OnMessage(const replica::Inbound& inbound) { recovery_.OnMessage(inbound); }
   /// Logs what has changed since the last call. Call it once per tick.
   void Poll(const api::ReplicaStatus& status, Micros now);
 
@@ -30,10 +30,10 @@ class EventLog {
   const DurableState* durable_;
   StatusCallback on_status_;
   ClusterVersion version_ = kNewestVersion;  // At the last poll with an applied block.
-  MemberNews members_;
+  MemberLogger members_;
   RecoveryReport recovery_;
-  SituationNews situation_;
-  News replica_events_;
+  ConditionLogger condition_;
+  ReplicaEventLogger replica_events_;
 };
 
 }  // namespace cairn::node

@@ -21,7 +21,7 @@ class RecoveryReport {
   RecoveryReport(const replica::Replica* replica, const DurableState* durable, Micros now);
 
   /// Call it after the replica has handled the message.
-  void NoteMessage(const replica::Inbound& inbound);
+  void OnMessage(const replica::Inbound& inbound);
   /// Logs the steps that have completed since the last call.
   void Poll(const api::ReplicaStatus& status, Micros now);
   /// Returns true from a restart until the last of the four lines is logged.
@@ -41,16 +41,16 @@ class RecoveryReport {
 
   const replica::Replica& replica_;
   const DurableState& durable_;
-  const Micros began_;
+  const Micros start_time_;
   Step step_ = Step::kDisk;
   bool is_restart_;
   bool was_learner_ = false;
   bool logged_wait_ = false;
   bool logged_install_ = false;
-  Slot kept_;                   // The blocks found on disk up to this slot are decided.
+  Slot confirmed_slot_;         // The blocks found on disk up to this slot are decided.
   std::deque<Hash> undecided_;  // The blocks found on disk after that slot.
   std::optional<Goal> goal_;
-  std::map<NodeId, std::pair<Slot, Slot>> sent_;  // The range of slots from each peer.
+  std::map<NodeId, std::pair<Slot, Slot>> received_slots_;  // The range of slots from each peer.
 };
 
 }  // namespace cairn::node

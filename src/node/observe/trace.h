@@ -30,103 +30,103 @@ class Trace {
   Trace(const replica::Replica* replica, const DurableState* durable,
         std::function<bool(NodeId)> is_cut, std::function<api::StatusReport()> report, Micros now);
   /// Records what the node found on its disk. `facts` is as in api::TracePart::start.
-  void NoteStart(Micros time, std::string facts);
+  void RecordStart(Micros time, std::string facts);
 
   // Hooks, in the order of a turn.
   /// Call it when a call arrives. If it marks the call as traced, OnReply must get the reply.
-  void Received(engine::InboundCall* call) {
-    if (IsReplayed()) {
-      NoteCall(call);
+  void OnCall(engine::InboundCall* call) {
+    if (IsRecordingReplay()) {
+      RecordCall(call);
     }
   }
   /// Call it after the replica has handled the message.
-  void Took(const replica::Inbound& message) {
+  void OnMessage(const replica::Inbound& message) {
     if (kinds_ != 0) {
-      NoteTaken(message);
+      RecordReceived(message);
     }
   }
-  void Sends(std::span<const replica::Outbound> messages) {
+  void OnSend(std::span<const replica::Outbound> messages) {
     if (kinds_ != 0) {
-      NoteSent(messages);
+      RecordSent(messages);
     }
   }
-  void Synced(const replica::LedgerWrite& write, Micros took) {
+  void OnSync(const replica::LedgerWrite& write, Micros took) {
     if (kinds_ != 0) {
-      NoteSynced(write, took);
+      RecordSync(write, took);
     }
   }
   /// Implements ports::ReplyObserver.
-  void NoteReply(const engine::ReturnAddress& to, const api::ReplyBody& body, bool is_awaited);
+  void OnReply(const engine::ReturnAddress& to, const api::ReplyBody& body, bool is_awaited);
   /// Call it when an injected fault begins or ends.
-  void StateChanged() { NoteState(/*with_disk=*/false); }
-  void Turned(Micros now) {
+  void OnStateChange() { RecordState(/*with_disk=*/false); }
+  void OnTurnEnd(Micros now) {
     now_ = now;
     if (kinds_ != 0) {
-      LookRound();
+      PollChanges();
     }
   }
 
   /// Selects the kinds of events (api/trace.h) that the console shows; 0 means none.
-  void ShowAtConsole(std::uint32_t kinds);
+  void SetConsoleKinds(std::uint32_t kinds);
   /// Returns the console's events since the last call.
-  [[nodiscard]] std::vector<api::TraceEvent> TakeForConsole();
+  [[nodiscard]] std::vector<api::TraceEvent> TakeConsoleEvents();
   /// Returns the events after the call's position, and renews the subscription of the client.
-  [[nodiscard]] api::TracePart Tell(const api::TraceCall& call,
-                                    const engine::ReturnAddress& from = {});
+  [[nodiscard]] api::TracePart ServePoll(const api::TraceCall& call,
+                                         const engine::ReturnAddress& from = {});
   /// Records for a minute, so that a web page that opens later still shows the start.
   void RecordForPage() { clients_until_ = now_ + 60 * kSecond; }
   /// Returns true if a client or the web page has polled within the last second, and has not yet
   /// been informed of a crash.
   [[nodiscard]] bool IsPolled() const;
   /// Records that the process is about to exit. The poll that returns the last event reports it.
-  void NoteCrash(std::string when);
+  void RecordCrash(std::string when);
 
  private:
-  void Watch(std::uint32_t kinds, std::uint32_t console_kinds);
-  void SetKinds();
-  [[nodiscard]] bool IsReplayed() const { return (kinds_ & api::kTraceReplay) != 0; }
+  void Subscribe(std::uint32_t kinds, std::uint32_t console_kinds);
+  void UpdateKinds();
+  [[nodiscard]] bool IsRecordingReplay() const { return (kinds_ & api::kTraceReplay) != 0; }
   /// Sets the position where `part` begins, and whether a gap or the start precedes it.
-  void Locate(const api::TraceCall& call, api::TracePart* part) const;
-  void NoteCall(engine::InboundCall* call);
+  void Seek(const api::TraceCall& call, api::TracePart* part) const;
+  void RecordCall(engine::InboundCall* call);
   /// Adds an event if the node's state has changed. `with_disk` forces the event, and includes what
   /// the disk holds.
-  void NoteState(bool with_disk);
+  void RecordState(bool with_disk);
   /// Calls RecordState if the promise, the leadership or the members have changed.
-  void NoteRole();
-  void NoteApplied();
-  void NoteTaken(const replica::Inbound& message);
-  void NoteSent(std::span<const replica::Outbound> messages);
-  void NoteSynced(const replica::LedgerWrite& write, Micros took);
+  void RecordRole();
+  void RecordApplied();
+  void RecordReceived(const replica::Inbound& message);
+  void RecordSent(std::span<const replica::Outbound> messages);
+  void RecordSync(const replica::LedgerWrite& write, Micros took);
   /// Adds an event if more blocks are decided than at the last call. `from` is the peer whose
   /// message caused that, or 0.
-  void NoteDecided(NodeId from);
-  void LookRound();
-  void CountAnew();
+  void RecordDecided(NodeId from);
+  void PollChanges();
+  void ResetCounts();
   /// Counts an event against its rate limit, and returns true if it should be recorded.
-  [[nodiscard]] bool Admits(api::TraceVerb verb);
-  void Add(api::TraceEvent event);
-  void Keep(api::TraceEvent event);
+  [[nodiscard]] bool Admit(api::TraceEventType type);
+  void AppendIfAdmitted(api::TraceEvent event);
+  void Append(api::TraceEvent event);
   /// Returns the number of the oldest buffered event.
   [[nodiscard]] std::uint64_t first() const { return last_ + 1 - events_.size(); }
 
   /// Events of one kind in the current second.
   struct Count {
     std::uint64_t kept = 0;
-    std::uint64_t more = 0;
+    std::uint64_t dropped = 0;
   };
 
   const replica::Replica* replica_;
   const DurableState* durable_;
   std::function<bool(NodeId)> is_cut_;
   std::function<api::StatusReport()> report_;
-  std::uint64_t life_;
+  std::uint64_t run_id_;
   Micros now_;
   std::uint32_t kinds_ = 0;  // The kinds that have any subscriber.
   std::uint32_t console_kinds_ = 0;
   std::uint32_t client_kinds_ = 0;
   Micros clients_until_ = 0;
   std::map<std::uint64_t, Micros> polled_until_;  // By subscriber.
-  std::string start_;
+  std::string start_facts_;
   Micros start_time_ = 0;
   std::string crash_;
   Micros crash_time_ = 0;
@@ -142,7 +142,7 @@ class Trace {
   std::tuple<Ballot, bool, Slot> role_;  // What RecordRole compares.
   /// The IDs of the traced writes that have no reply yet, by port, connection and call. The ports
   /// limit their number.
-  std::map<std::tuple<std::size_t, std::uint64_t, std::uint64_t>, std::string> open_;
+  std::map<std::tuple<std::size_t, std::uint64_t, std::uint64_t>, std::string> open_writes_;
 };
 
 }  // namespace cairn::node

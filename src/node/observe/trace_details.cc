@@ -103,7 +103,7 @@ std::vector<BlockPtr> NewestBlocks(const paxos::Log& log, Slot first, Slot last)
 
 bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
   const auto writes_keys = [](const Request& request) {
-    const api::OperationRow* const row = api::FindOperation(request.op);
+    const api::OperationInfo* const row = api::FindOperation(request.op);
     return row != nullptr && (row->has_key || api::IsTransaction(request.op));
   };
   if (machine.paused() || block.slot() > machine.applied() || block.requests.empty() ||
@@ -112,7 +112,7 @@ bool ChangedNoKey(const Block& block, const kv::StateMachine& machine) {
   }
   // A block's effects begin with the revision before the block. Pruning deletes them.
   const auto revision_before = [&machine](Slot slot) -> std::optional<Revision> {
-    const auto effects = machine.store().table().Get(kv::Effects::RowKey(slot));
+    const auto effects = machine.store().table().Get(kv::EffectsRecorder::RowKey(slot));
     return effects ? std::optional(Reader(*effects).Varint()) : std::nullopt;
   };
   const std::optional<Revision> before = revision_before(block.slot());

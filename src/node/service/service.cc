@@ -23,7 +23,7 @@ bool ReadsOrWritesKeys(const api::CallBody& call) {
 }
 
 /// Masks the requests in a chain reply that the caller may not see.
-void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
+void MaskForCaller(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
     for (BlockPtr& block : part->blocks) {
       block = chain::Mask(
@@ -34,9 +34,9 @@ void MaskFor(const api::Caller& caller, api::ReplyBody* reply) {
 
 }  // namespace
 
-Service::Service(door::Door* door, replica::Replica* replica, const DurableState* durable,
+Service::Service(ports::ClientPort* port, replica::Replica* replica, const DurableState* durable,
                  Trace* trace, std::string cluster_name, Hooks hooks)
-    : door_(door),
+    : port_(port),
       replica_(replica),
       durable_(durable),
       trace_(trace),
@@ -49,109 +49,110 @@ Service::Service(door::Door* door, replica::Replica* replica, const DurableState
                  const paxos::Log& log = replica->acceptor().log();
                  return slot <= log.decided() ? log.At(slot) : nullptr;
                }),
-      env_{identity().node, durable->machine.get(), &clock_, &storage_, door},
+      env_{identity().node, durable->machine.get(), &clock_, &storage_, port},
       calls_(&env_, replica, system::RandomBits(),
-             {.serve = [this](engine::InboundCall& call) { return ServeOwed(call); },
-              .prove = [this](const auto& time_is_up) { proofs_.Serve(clock_.Now(), time_is_up); },
-              .answered =
+             {.serve = [this](engine::InboundCall& call) { return ServeDeferred(call); },
+              .advance_proofs =
+                  [this](const auto& time_is_up) { proofs_.Serve(clock_.Now(), time_is_up); },
+              .on_answer =
                   [this](const engine::Calls::OpenRequest& request, api::Answer* answer) {
-                    access_.TranslateAnswer(request.from, answer);
-                    hooks_.answered(request.kind, answer->code, clock_.Now() - request.since);
+                    access_.TranslateAnswer(request.address, answer);
+                    hooks_.on_answer(request.kind, answer->code, clock_.Now() - request.start_time);
                   }}),
-      proofs_(door, replica, durable, &calls_.reads()),
+      proofs_(port, replica, durable, &calls_.reads()),
       backups_(replica, durable) {
-  door_->SetReplyObserver(std::bind_front(&Trace::NoteReply, trace_));
+  port_->SetReplyObserver(std::bind_front(&Trace::OnReply, trace_));
 }
 
-void Service::TakeCallsWhilePaused(int most) {
-  for (int i = 0; i < most; ++i) {
-    std::optional<engine::InboundCall> call = door_->Next();
+void Service::HandleCallsWhilePaused(int max_calls) {
+  for (int i = 0; i < max_calls; ++i) {
+    std::optional<engine::InboundCall> call = port_->Next();
     if (!call) {
       return;
     }
-    trace_->Received(&*call);
-    const bool of_the_node = std::holds_alternative<api::Hello>(call->body) ||
-                             std::holds_alternative<api::StatusCall>(call->body) ||
-                             std::holds_alternative<api::TraceCall>(call->body) ||
-                             std::holds_alternative<api::FaultCall>(call->body);
-    if (of_the_node) {
+    trace_->OnCall(&*call);
+    const bool is_about_node = std::holds_alternative<api::Hello>(call->body) ||
+                               std::holds_alternative<api::StatusCall>(call->body) ||
+                               std::holds_alternative<api::TraceCall>(call->body) ||
+                               std::holds_alternative<api::FaultCall>(call->body);
+    if (is_about_node) {
       Handle(*std::move(call));
     } else {
-      kept_.push_back(*std::move(call));
+      paused_calls_.push_back(*std::move(call));
     }
   }
 }
 
 void Service::DeliverLastTrace(const char* when) {
-  constexpr Micros kTimeToSend = 100'000;
+  constexpr Micros kSendTimeout = 100'000;
   if (!trace_->IsPolled()) {
     return;
   }
-  trace_->NoteCrash(when);
+  trace_->RecordCrash(when);
   Micros until = system::MonotonicNow() + kSecond;
   const auto is_over = [&] { return system::MonotonicNow() >= until; };
   const auto serve = [&](engine::InboundCall& call) {
     const auto* const trace = std::get_if<api::TraceCall>(&call.body);
-    if (trace != nullptr && access_.Admit(&call).ok()) {
-      door_->Reply(call.address, trace_->Tell(*trace, call.address));
+    if (trace != nullptr && access_.Authorize(&call).ok()) {
+      port_->Reply(call.address, trace_->ServePoll(*trace, call.address));
       if (!trace_->IsPolled()) {
-        until = std::min(until, system::MonotonicNow() + kTimeToSend);
+        until = std::min(until, system::MonotonicNow() + kSendTimeout);
       }
     }
-    return engine::kSmallReply;
+    return engine::kSmallReplyBytes;
   };
   while (!is_over()) {
-    for (auto call = door_->Next(); call && !is_over(); call = door_->Next()) {
-      door_->Defer(*std::move(call));
+    for (auto call = port_->Next(); call && !is_over(); call = port_->Next()) {
+      port_->Defer(*std::move(call));
     }
-    door_->ServeDeferred(serve, is_over);
-    net::WaitFor(std::array<net::Port*, 1>{door_}, /*timeout_ms=*/10, {});
+    port_->ServeDeferred(serve, is_over);
+    net::WaitFor(std::array<net::Port*, 1>{port_}, /*timeout_ms=*/10, {});
   }
 }
 
-void Service::TakeCalls(int most, const std::function<bool()>& time_is_up) {
-  for (engine::InboundCall& call : std::exchange(kept_, {})) {
+void Service::HandleCalls(int max_calls, const std::function<bool()>& time_is_up) {
+  for (engine::InboundCall& call : std::exchange(paused_calls_, {})) {
     Handle(std::move(call));
   }
-  for (int i = 0; i < most && !time_is_up(); ++i) {
-    std::optional<engine::InboundCall> call = door_->Next();
+  for (int i = 0; i < max_calls && !time_is_up(); ++i) {
+    std::optional<engine::InboundCall> call = port_->Next();
     if (!call) {
       return;
     }
-    trace_->Received(&*call);
+    trace_->OnCall(&*call);
     Handle(*std::move(call));
   }
 }
 
 void Service::Handle(engine::InboundCall&& call) {
-  if (const Status allowed = access_.Admit(&call); !allowed.ok()) {
-    door_->Reply(call.address, api::AnswerOf(allowed));
+  if (const Status allowed = access_.Authorize(&call); !allowed.ok()) {
+    port_->Reply(call.address, api::AnswerFromStatus(allowed));
     return;
   }
   if (replica_->comparison().IsDisputed() && ReadsOrWritesKeys(call.body)) {
-    door_->Reply(call.address,
-                 api::AnswerOf(Status::Unavailable(std::string(api::kDisputedState))));
+    port_->Reply(call.address, api::AnswerFromStatus(
+                                   Status::Unavailable(std::string(api::kDisputedStateMessage))));
     return;
   }
-  calls_.Take(std::move(call));
+  calls_.HandleCall(std::move(call));
 }
 
-void Service::TellFacts(Micros now) {
-  if (facts_.Update(leaves_, now)) {
-    door_->SetFacts(facts_.get());
+void Service::PublishFacts(Micros now) {
+  if (facts_.Update(is_shutting_down_, now)) {
+    port_->SetFacts(facts_.get());
   }
 }
 
 bool Service::HasOpenCalls() const {
-  return calls_.HasOpenRequests() || AwaitsTicks() || door_->CanServeDeferred() ||
-         door_->IsDraining() || !replica_->Queue().empty();
+  return calls_.HasOpenRequests() || NeedsTicks() || port_->CanServeDeferred() ||
+         port_->IsDraining() || !replica_->Queue().empty();
 }
 
-void Service::AnswerQuestions() {
+void Service::EndTurn() {
   const Micros now = system::MonotonicNow();
-  TellFacts(now);
-  for (engine::InboundCall& call : backup_pace_.TakeDue(now)) {
-    door_->Defer(std::move(call));
+  PublishFacts(now);
+  for (engine::InboundCall& call : backup_throttle_.TakeDue(now)) {
+    port_->Defer(std::move(call));
   }
   storage_.Poll();
   calls_.EndTurn();
@@ -159,19 +160,19 @@ void Service::AnswerQuestions() {
 
 std::size_t Service::ServeBackup(engine::InboundCall& call) {
   const Micros now = system::MonotonicNow();
-  if (backup_pace_.Postpone(call, now)) {
+  if (backup_throttle_.Postpone(call, now)) {
     return 0;
   }
-  const Micros began = system::ThreadTime();
+  const Micros began = system::ThreadCpuTime();
   Result<api::BackupPart> part = backups_.Serve(std::get<api::BackupCall>(call.body), now);
   const api::ReplyBody reply =
-      part.ok() ? api::ReplyBody(std::move(part).value()) : api::AnswerOf(part.status());
-  door_->Reply(call.address, reply);
-  backup_pace_.Took(system::ThreadTime() - began, machine().applied(), now);
+      part.ok() ? api::ReplyBody(std::move(part).value()) : api::AnswerFromStatus(part.status());
+  port_->Reply(call.address, reply);
+  backup_throttle_.RecordCall(system::ThreadCpuTime() - began, machine().applied(), now);
   return kMaxCatchUpBytes;
 }
 
-std::size_t Service::ServeOwed(engine::InboundCall& call) {
+std::size_t Service::ServeDeferred(engine::InboundCall& call) {
   return std::visit(
       [&](auto& body) -> std::size_t {
         using Body = std::decay_t<decltype(body)>;
@@ -185,7 +186,7 @@ std::size_t Service::ServeOwed(engine::InboundCall& call) {
         } else if constexpr (std::is_same_v<Body, api::BackupCall>) {
           return ServeBackup(call);
         } else if constexpr (std::is_same_v<Body, api::TraceCall>) {
-          door_->Reply(call.address, trace_->Tell(body, call.address));
+          port_->Reply(call.address, trace_->ServePoll(body, call.address));
           return kMaxCatchUpBytes;
         } else if constexpr (!requires { this->Serve(body); }) {
           CAIRN_CHECK(false, "the engine serves all other calls");
@@ -193,10 +194,10 @@ std::size_t Service::ServeOwed(engine::InboundCall& call) {
         } else {
           api::ReplyBody reply = Serve(body);
           if (call.caller != nullptr) {
-            MaskFor(*call.caller, &reply);
+            MaskForCaller(*call.caller, &reply);
           }
-          door_->Reply(call.address, reply);
-          return std::holds_alternative<api::Answer>(reply) ? engine::kSmallReply
+          port_->Reply(call.address, reply);
+          return std::holds_alternative<api::Answer>(reply) ? engine::kSmallReplyBytes
                                                             : kMaxCatchUpBytes;
         }
       },
@@ -205,9 +206,9 @@ std::size_t Service::ServeOwed(engine::InboundCall& call) {
 
 void Service::Answer(replica::LocalAnswer answer) {
   const Micros now = system::MonotonicNow();
-  TellFacts(now);
-  if (!proofs_.Take(answer, now)) {
-    calls_.Answer(std::move(answer));
+  PublishFacts(now);
+  if (!proofs_.OnReadPoint(answer, now)) {
+    calls_.HandleAnswer(std::move(answer));
   }
 }
 
@@ -219,7 +220,7 @@ api::ReplyBody Service::Serve(const api::Hello& /*call*/) const {
 
 api::ReplyBody Service::Serve(const api::StatusCall& call) const {
   if (call.compare) {
-    replica_->comparison().Request();
+    replica_->comparison().RequestRound();
   }
   return hooks_.report();
 }
@@ -235,22 +236,23 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
   api::ChainPart part{{}, tip, disk_lags ? tip : on_disk, ledger().base()};
   if (call.first < part.base && call.first <= call.last) {
     // The few blocks kept below the base are not contiguous, so each must be requested alone.
-    const Result<BlockPtr> kept =
+    const Result<BlockPtr> stored =
         call.first == call.last ? ledger().Read(call.first) : Status(Code::kCompacted, {});
-    if (kept.status().code() == Code::kCompacted) {
-      return api::Answer{Code::kCompacted, WordsOfPrunedBlocks(*durable_), part.base, {}, 0};
+    if (stored.status().code() == Code::kCompacted) {
+      return api::Answer{Code::kCompacted, DescribePrunedBlocks(*durable_), part.base, {}, 0};
     }
-    if (!kept.ok()) {
-      return api::AnswerOf(kept.status());
+    if (!stored.ok()) {
+      return api::AnswerFromStatus(stored.status());
     }
-    part.blocks = {kept.value()};
+    part.blocks = {stored.value()};
   } else if (call.first <= last && disk_lags && call.first > on_disk) {
     part.blocks = log.Part(call.first, last, kMaxCatchUpBlocks, kMaxCatchUpBytes);
   } else if (call.first <= last) {
     auto blocks = ledger().ReadRange(call.first, disk_lags ? std::min(last, on_disk) : last,
                                      kMaxCatchUpBlocks, kMaxCatchUpBytes);
     if (!blocks.ok()) {
-      return api::AnswerOf(blocks.status());  // Corruption also triggers a repair (Ledger::damage).
+      return api::AnswerFromStatus(
+          blocks.status());  // Corruption also triggers a repair (Ledger::damage).
     }
     part.blocks = std::move(blocks).value();
   }
@@ -264,12 +266,13 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
 
 api::ReplyBody Service::Serve(const api::FaultCall& call) const {
   const Result<std::string> done = hooks_.fault(call);
-  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()}) : api::AnswerOf(done.status());
+  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()})
+                   : api::AnswerFromStatus(done.status());
 }
 
 api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {
   const Result<api::FaultDone> done = hooks_.reload();
-  return done.ok() ? api::ReplyBody(done.value()) : api::AnswerOf(done.status());
+  return done.ok() ? api::ReplyBody(done.value()) : api::AnswerFromStatus(done.status());
 }
 
 }  // namespace cairn::node

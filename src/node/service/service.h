@@ -11,15 +11,15 @@
 #include "config/cluster.h"
 #include "core/engine/calls.h"
 #include "core/replica/replica.h"
-#include "node/door/door.h"
 #include "node/durable_state.h"
 #include "node/environment.h"
 #include "node/observe/metrics.h"
 #include "node/observe/trace.h"
-#include "node/service/access.h"
-#include "node/service/backups.h"
-#include "node/service/door_facts.h"
-#include "node/service/proofs.h"
+#include "node/ports/client_port.h"
+#include "node/service/access_control.h"
+#include "node/service/backup_service.h"
+#include "node/service/node_facts_tracker.h"
+#include "node/service/proof_service.h"
 
 namespace cairn::node {
 
@@ -32,29 +32,29 @@ class Service {
     std::function<Result<std::string>(const api::FaultCall&)> fault;
     std::function<Result<api::FaultDone>()> reload;
     /// Called with the latency of each request that the replica has answered.
-    std::function<void(Asked, Code, Micros)> answered = [](Asked, Code, Micros) {};
+    std::function<void(RequestKind, Code, Micros)> on_answer = [](RequestKind, Code, Micros) {};
   };
   /// The pointers are not owned, and must outlive this object.
-  Service(door::Door* door, replica::Replica* replica, const DurableState* durable, Trace* trace,
-          std::string cluster_name, Hooks hooks);
+  Service(ports::ClientPort* port, replica::Replica* replica, const DurableState* durable,
+          Trace* trace, std::string cluster_name, Hooks hooks);
 
   /// Handles up to `max_calls` pending calls, until the time is up.
-  void TakeCalls(int most, const std::function<bool()>& time_is_up);
+  void HandleCalls(int max_calls, const std::function<bool()>& time_is_up);
   /// Handles only calls about the node itself: Hello, status, faults and trace. Queues all others
   /// for the next HandleCalls.
-  void TakeCallsWhilePaused(int most);
+  void HandleCallsWhilePaused(int max_calls);
   /// Answers trace calls and drops all others, until each subscriber has fetched the last events,
   /// for at most a second. `when` is as in api::TracePart::crash. Requires: the process exits next.
   void DeliverLastTrace(const char* when);
   /// Answers deferred calls from durable data, as far as time and reply buffers allow, and sends
   /// all replies. Call it at the end of each turn.
-  void AnswerQuestions();
+  void EndTurn();
   /// Returns true while a call is waiting for a signed head or for the backup throttle.
-  [[nodiscard]] bool AwaitsTicks() const {
-    return proofs_.waiting() || backup_pace_.has_postponed();
+  [[nodiscard]] bool NeedsTicks() const {
+    return proofs_.has_pending() || backup_throttle_.has_postponed();
   }
   /// Makes the ports redirect their clients to other nodes. Open calls continue.
-  void Leave() { leaves_ = true; }
+  void BeginShutdown() { is_shutting_down_ = true; }
   /// Returns true if a call other than a watch has no reply yet, or a port has an unsent reply.
   [[nodiscard]] bool HasOpenCalls() const;
   /// Passes the replica's answer to its client.
@@ -64,13 +64,13 @@ class Service {
   [[nodiscard]] engine::Calls& calls() { return calls_; }
   [[nodiscard]] const engine::Calls& calls() const { return calls_; }
   [[nodiscard]] const DiskStorage& disk() const { return storage_; }
-  [[nodiscard]] const Backups& backups() const { return backups_; }
+  [[nodiscard]] const BackupService& backups() const { return backups_; }
 
  private:
   /// Sends the node's facts to the ports if they have changed.
-  void TellFacts(Micros now);
+  void PublishFacts(Micros now);
   void Handle(engine::InboundCall&& call);
-  std::size_t ServeOwed(engine::InboundCall& call);
+  std::size_t ServeDeferred(engine::InboundCall& call);
   std::size_t ServeBackup(engine::InboundCall& call);
   [[nodiscard]] api::ReplyBody Serve(const api::Hello& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::StatusCall& call) const;
@@ -81,24 +81,24 @@ class Service {
   [[nodiscard]] const kv::StateMachine& machine() const { return *durable_->machine; }
   [[nodiscard]] const storage::Ledger& ledger() const { return *durable_->ledger; }
 
-  door::Door* door_;
+  ports::ClientPort* port_;
   replica::Replica* replica_;
   const DurableState* durable_;
   Trace* trace_;
   std::string cluster_name_;
   Hooks hooks_;
   /// Calls that arrived during a pause. The ports limit the open calls of each client.
-  std::vector<engine::InboundCall> kept_;
-  DoorFacts facts_;
-  bool leaves_ = false;
-  Access access_;
+  std::vector<engine::InboundCall> paused_calls_;
+  NodeFactsTracker facts_;
+  bool is_shutting_down_ = false;
+  AccessControl access_;
   SystemClock clock_;
   DiskStorage storage_;
   engine::Environment env_;
   engine::Calls calls_;
-  Proofs proofs_;
-  Backups backups_;
-  BackupPace backup_pace_;
+  ProofService proofs_;
+  BackupService backups_;
+  BackupThrottle backup_throttle_;
 };
 
 }  // namespace cairn::node

@@ -14,42 +14,42 @@
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
-#include "node/start/waiting_door.h"
+#include "node/start/startup_port.h"
 
 namespace cairn::start {
 namespace {
 
-constexpr auto kJoinPause = std::chrono::milliseconds(100);
+constexpr auto kJoinRetryInterval = std::chrono::milliseconds(100);
 /// A client sticks to the first cluster that it finds, which may be the wrong one.
-constexpr Micros kJoinClientLasts = 10 * kSecond;
-constexpr Micros kNewReasonAfter = kSecond;
-constexpr Micros kSameReasonAfter = 30 * kSecond;
+constexpr Micros kJoinClientLifetime = 10 * kSecond;
+constexpr Micros kNewReasonLogInterval = kSecond;
+constexpr Micros kSameReasonLogInterval = 30 * kSecond;
 
-std::string HowToForm(const config::Cluster& cluster) {
+std::string NewClusterHint(const config::Cluster& cluster) {
   return "Only if you want a new, empty cluster instead, remove `key` from [cluster] in " +
          cluster.path;
 }
 
 /// Explains why the cluster can't be joined through `node`.
-std::string ObstacleAt(const client::NodeReport& node) {
-  const std::string who = "node " + std::to_string(node.node);
+std::string DescribeObstacle(const client::NodeReport& node) {
+  const std::string node_name = "node " + std::to_string(node.node);
   if (!node.report) {
-    return who + ": " + node.reason;
+    return node_name + ": " + node.reason;
   }
   return node.report->cluster_key.empty() || !node.report->formed
-             ? who + " knows no cluster key yet"
-             : who + " belongs to another cluster, whose key is " +
+             ? node_name + " knows no cluster key yet"
+             : node_name + " belongs to another cluster, whose key is " +
                    Printable(node.report->cluster_key, 80);
 }
 
-Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
-                       const config::Cluster& cluster, NodeId self) {
+Status ClusterKeyNotFoundError(const std::vector<client::NodeReport>& reports,
+                               const config::Cluster& cluster, NodeId self) {
   std::string obstacles;
   bool is_denied = false;
   bool has_other_key = false;
   for (const client::NodeReport& node : reports) {
     if (node.node != self) {
-      obstacles += (obstacles.empty() ? "" : "; ") + ObstacleAt(node);
+      obstacles += (obstacles.empty() ? "" : "; ") + DescribeObstacle(node);
       is_denied = is_denied || node.refused == Code::kDenied;
       has_other_key = has_other_key || (node.report && !node.report->cluster_key.empty());
     }
@@ -68,28 +68,28 @@ Status NobodyHasTheKey(const std::vector<client::NodeReport>& reports,
       has_other_key ? "If that is your cluster, write its key into the file as `key`, and "
                       "otherwise correct the addresses"
                     : "Start the other nodes, or correct their addresses",
-      HowToForm(cluster)));
+      NewClusterHint(cluster)));
 }
 
 /// Fetches a single block, because a pruned node keeps blocks 0 and 1 outside its chain.
-Result<BlockPtr> AskForBlock(client::Client* client, NodeId node, Slot slot) {
+Result<BlockPtr> FetchBlock(client::Client* client, NodeId node, Slot slot) {
   // Avoids client::Expect, with which g++ 14 warns here of an uninitialized value.
   const Result<api::ReplyBody> reply = client->Ask(node, api::ChainCall{slot, slot}, true);
-  std::string why;
+  std::string detail;
   if (!reply.ok()) {
-    why = ": " + reply.status().message();
+    detail = ": " + reply.status().message();
   } else if (const auto* answer = std::get_if<api::Answer>(&reply.value())) {
-    why = ": " + client::RefusalOf(*answer).message();
+    detail = ": " + client::RefusalStatus(*answer).message();
   } else if (const auto* part = std::get_if<api::ChainPart>(&reply.value());
              part != nullptr && !part->blocks.empty() && part->blocks.front()->slot() == slot) {
     return part->blocks.front();
   }
-  return Status::Unavailable(fmt::format("node {} does not send block {}{}", node, slot, why));
+  return Status::Unavailable(fmt::format("node {} does not send block {}{}", node, slot, detail));
 }
 
-Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& node) {
-  const Result<BlockPtr> genesis = AskForBlock(client, node.node, 0);
-  const Result<BlockPtr> first = genesis.ok() ? AskForBlock(client, node.node, 1) : genesis;
+Result<ClusterInfo> FetchClusterInfoFrom(client::Client* client, const client::NodeReport& node) {
+  const Result<BlockPtr> genesis = FetchBlock(client, node.node, 0);
+  const Result<BlockPtr> first = genesis.ok() ? FetchBlock(client, node.node, 1) : genesis;
   CAIRN_RETURN_IF_ERROR(first.status());
   const Result<chain::GenesisParameters> parameters = chain::ReadGenesis(*genesis.value());
   if (!parameters.ok() || first.value()->header.parent != genesis.value()->hash ||
@@ -105,13 +105,13 @@ Result<Founding> FoundingAt(client::Client* client, const client::NodeReport& no
         "node {} belongs to the cluster {}: write that name into {}, and run the same program",
         node.node, text::Quote(parameters->name), client->cluster().path));
   }
-  return Founding{genesis.value(), first.value()->hash, node.node, node.report->replica.decided,
-                  node.report->cluster_key};
+  return ClusterInfo{genesis.value(), first.value()->hash, node.node, node.report->replica.decided,
+                     node.report->cluster_key};
 }
 
 Status CheckIsMember(const api::StatusReport& report, const Block& genesis, NodeId self) {
   const Members& table = report.members.table;
-  const bool is_member = table.changed != 0
+  const bool is_member = table.changed_slot != 0
                              ? table.Find(self) != nullptr
                              : std::ranges::count(chain::ReadGenesis(genesis)->nodes, self) != 0;
   return is_member
@@ -122,7 +122,7 @@ Status CheckIsMember(const api::StatusReport& report, const Block& genesis, Node
 
 }  // namespace
 
-Result<Founding> AskForFounding(client::Client* client, NodeId self) {
+Result<ClusterInfo> FetchClusterInfo(client::Client* client, NodeId self) {
   const config::Cluster& cluster = client->cluster();
   const std::vector<client::NodeReport> reports = client->StatusOfAll(/*with_others=*/true);
   std::vector<const client::NodeReport*> with_key;
@@ -132,26 +132,26 @@ Result<Founding> AskForFounding(client::Client* client, NodeId self) {
     }
   }
   if (with_key.empty()) {
-    return NobodyHasTheKey(reports, cluster, self);
+    return ClusterKeyNotFoundError(reports, cluster, self);
   }
   std::ranges::stable_sort(with_key, std::ranges::greater(), [](const client::NodeReport* node) {
     return node->report->replica.applied;
   });
   Status failure;
   for (const client::NodeReport* const node : with_key) {
-    Result<Founding> founding = FoundingAt(client, *node);
-    if (founding.ok()) {
-      const Status member = CheckIsMember(*with_key.front()->report, *founding->genesis, self);
-      return member.ok() ? std::move(founding) : Result<Founding>(member);
+    Result<ClusterInfo> cluster_info = FetchClusterInfoFrom(client, *node);
+    if (cluster_info.ok()) {
+      const Status member = CheckIsMember(*with_key.front()->report, *cluster_info->genesis, self);
+      return member.ok() ? std::move(cluster_info) : Result<ClusterInfo>(member);
     }
-    failure = founding.status();
+    failure = cluster_info.status();
   }
   return failure;
 }
 
-Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
-                               const std::function<void(const std::string&)>& say,
-                               const std::function<void()>& between_tries) {
+Result<ClusterInfo> AwaitClusterInfo(const config::Cluster& cluster, NodeId self,
+                                     const std::function<void(const std::string&)>& warn,
+                                     const std::function<void()>& on_retry) {
   config::Cluster others = cluster;
   std::erase_if(others.nodes, [self](const config::NodeAddress& node) { return node.id == self; });
   if (others.nodes.empty()) {
@@ -159,33 +159,35 @@ Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
         "node {} has no chain, and its file has a cluster key, so it must join that cluster; but "
         "the file names no other node. Add one (`cairn member list --toml` prints all), or restore "
         "a backup. {}",
-        self, HowToForm(cluster)));
+        self, NewClusterHint(cluster)));
   }
-  const Result<std::unique_ptr<WaitingDoor>> door = WaitingDoor::Open(
+  const Result<std::unique_ptr<StartupPort>> port = StartupPort::Open(
       cluster, self,
       fmt::format("node {} has no chain and is waiting to join its cluster; its log says why",
                   self));
-  CAIRN_RETURN_IF_ERROR(door.status());
-  std::string said;
-  Micros said_at = 0;
+  CAIRN_RETURN_IF_ERROR(port.status());
+  std::string logged_reason;
+  Micros logged_at = 0;
   for (;;) {
-    client::Client asker(others, {.timeout = 2 * kSecond}, client::RealEnvironment(others));
+    client::Client join_client(others, {.timeout = 2 * kSecond}, client::RealEnvironment(others));
     for (const Micros began = system::MonotonicNow();
-         system::MonotonicNow() - began < kJoinClientLasts;) {
-      Result<Founding> founding = AskForFounding(&asker, self);
-      if (founding.ok()) {
-        return founding;
+         system::MonotonicNow() - began < kJoinClientLifetime;) {
+      Result<ClusterInfo> cluster_info = FetchClusterInfo(&join_client, self);
+      if (cluster_info.ok()) {
+        return cluster_info;
       }
-      const std::string& reason = founding.status().message();
+      const std::string& reason = cluster_info.status().message();
       const Micros now = system::MonotonicNow();
-      if (said.empty() || now - said_at >= (reason == said ? kSameReasonAfter : kNewReasonAfter)) {
-        say("waiting to join: " + reason);
-        said = reason;
-        said_at = now;
+      if (logged_reason.empty() ||
+          now - logged_at >=
+              (reason == logged_reason ? kSameReasonLogInterval : kNewReasonLogInterval)) {
+        warn("waiting to join: " + reason);
+        logged_reason = reason;
+        logged_at = now;
       }
-      std::this_thread::sleep_for(kJoinPause);
-      if (between_tries) {
-        between_tries();
+      std::this_thread::sleep_for(kJoinRetryInterval);
+      if (on_retry) {
+        on_retry();
       }
     }
   }

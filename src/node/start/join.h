@@ -17,23 +17,23 @@
 namespace cairn::start {
 
 /// The identity of a cluster, as one of its nodes reports it.
-struct Founding {
+struct ClusterInfo {
   BlockPtr genesis = nullptr;
-  Hash formed = {};      ///< The hash of block 1.
-  NodeId from = 0;       ///< The node that reported it.
-  Slot decided = 0;      ///< That node's decided slot.
-  std::string key = {};  ///< The cluster key, not yet verified.
+  Hash formed = {};        ///< The hash of block 1.
+  NodeId source_node = 0;  ///< The node that reported it.
+  Slot decided = 0;        ///< That node's decided slot.
+  std::string key = {};    ///< The cluster key, not yet verified.
 };
 
 /// Asks the nodes once. An error explains what this node is waiting for. Requires: the client's
 /// cluster file has a cluster key.
-[[nodiscard]] Result<Founding> AskForFounding(client::Client* client, NodeId self);
+[[nodiscard]] Result<ClusterInfo> FetchClusterInfo(client::Client* client, NodeId self);
 
 /// Retries FetchClusterInfo until it succeeds. Meanwhile it periodically passes the reason to
 /// `warn`, and tells clients at the node's port that the node is waiting. `on_retry` may be null.
 /// Returns kUsage if the file lists no other node, or an error of NativePort::Open.
-[[nodiscard]] Result<Founding> AwaitFounding(const config::Cluster& cluster, NodeId self,
-                                             const std::function<void(const std::string&)>& say,
-                                             const std::function<void()>& between_tries);
+[[nodiscard]] Result<ClusterInfo> AwaitClusterInfo(
+    const config::Cluster& cluster, NodeId self,
+    const std::function<void(const std::string&)>& warn, const std::function<void()>& on_retry);
 
 }  // namespace cairn::start

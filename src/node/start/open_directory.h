@@ -5,7 +5,7 @@
 
 #include "config/cluster.h"
 #include "node/durable_state.h"
-#include "node/start/start_up_talk.h"
+#include "node/start/start_up_callbacks.h"
 
 namespace cairn::start {
 
@@ -15,11 +15,11 @@ namespace cairn::start {
 /// cluster. Without a key, an empty directory gets the genesis block for the file's nodes.
 [[nodiscard]] Result<node::DurableState> OpenDirectory(const std::string& path,
                                                        const config::Cluster& cluster, NodeId self,
-                                                       const StartUpTalk& talk);
+                                                       const StartUpCallbacks& callbacks);
 
 /// Records that the node is a member of a formed cluster, or else joins the cluster whose key is in
 /// the file. Requires: the ledger is open, and no new state has been created in the directory yet.
 [[nodiscard]] Status SettleMembership(node::DurableState* durable, const config::Cluster& cluster,
-                                      const StartUpTalk& talk);
+                                      const StartUpCallbacks& callbacks);
 
 }  // namespace cairn::start

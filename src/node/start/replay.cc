@@ -10,35 +10,36 @@
 namespace cairn::start {
 namespace {
 
-Status Broken(const ReplayOf& of, Slot slot, const std::string& why) {
-  return Status::Integrity("the chain in " + of.ledger_path + " is broken at slot " +
-                           std::to_string(slot) + ": " + why);
+Status BrokenChainError(const ReplayContext& context, Slot slot, const std::string& reason) {
+  return Status::Integrity("the chain in " + context.ledger_path + " is broken at slot " +
+                           std::to_string(slot) + ": " + reason);
 }
 
-Result<BlockPtr> ReadApplied(const ReplayOf& of) {
-  const Slot applied = of.machine->applied();
-  auto block = of.ledger->Read(applied);
-  if (block.ok() && applied > 0 && block.value()->hash != of.machine->applied_hash()) {
-    return Broken(of, applied,
-                  "the state has applied another block there, " + of.machine->applied_hash().Hex());
+Result<BlockPtr> ReadApplied(const ReplayContext& context) {
+  const Slot applied = context.machine->applied();
+  auto block = context.ledger->Read(applied);
+  if (block.ok() && applied > 0 && block.value()->hash != context.machine->applied_hash()) {
+    return BrokenChainError(
+        context, applied,
+        "the state has applied another block there, " + context.machine->applied_hash().Hex());
   }
   return block;
 }
 
-Status ReplayFrom(BlockPtr last, const ReplayOf& of, replica::Recovered* recovered,
-                  const std::function<void(Slot done, Slot all)>& progress) {
+Status ReplayFrom(BlockPtr last, const ReplayContext& context, replica::RecoveredState* recovered,
+                  const std::function<void(Slot done, Slot total)>& progress) {
   const replica::LedgerHead& head = recovered->head;
-  storage::BlockStream stream(of.ledger, last->slot() + 1, head.tip);
+  storage::BlockStream stream(context.ledger, last->slot() + 1, head.tip);
   std::vector<BlockPtr> used;
   while (last->slot() < head.tip) {
     auto blocks = stream.Next(std::move(used));
     CAIRN_RETURN_IF_ERROR(blocks.status());
     for (const BlockPtr& block : blocks.value()) {
       if (const Status link = chain::VerifyLink(*last, *block); !link.ok()) {
-        return Broken(of, block->slot(), link.message());
+        return BrokenChainError(context, block->slot(), link.message());
       }
       if (block->slot() <= head.decided) {
-        of.machine->Apply(*block);
+        context.machine->Apply(*block);
       }
       if (block->slot() >= head.decided) {
         recovered->blocks.push_back(block);
@@ -53,20 +54,20 @@ Status ReplayFrom(BlockPtr last, const ReplayOf& of, replica::Recovered* recover
 
 }  // namespace
 
-Status Replay(const ReplayOf& of, replica::Recovered* recovered,
-              const std::function<void(Slot done, Slot all)>& progress) {
+Status Replay(const ReplayContext& context, replica::RecoveredState* recovered,
+              const std::function<void(Slot done, Slot total)>& progress) {
   replica::LedgerHead& head = recovered->head;
-  head = of.ledger->head();
-  head.decided = std::max(head.decided, of.machine->applied());
-  auto applied = ReadApplied(of);
+  head = context.ledger->head();
+  head.decided = std::max(head.decided, context.machine->applied());
+  auto applied = ReadApplied(context);
   CAIRN_RETURN_IF_ERROR(applied.status());
   if (head.decided == applied.value()->slot()) {
     recovered->blocks.push_back(applied.value());
-    return ReplayFrom(std::move(applied).value(), of, recovered, progress);
+    return ReplayFrom(std::move(applied).value(), context, recovered, progress);
   }
-  of.state->SetRebuilding(true);
-  Status status = ReplayFrom(std::move(applied).value(), of, recovered, progress);
-  of.state->SetRebuilding(false);
+  context.state->SetRebuilding(true);
+  Status status = ReplayFrom(std::move(applied).value(), context, recovered, progress);
+  context.state->SetRebuilding(false);
   return status;
 }
 

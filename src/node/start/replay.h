@@ -15,7 +15,7 @@
 namespace cairn::start {
 
 /// The objects that a replay works on. The pointers are not owned.
-struct ReplayOf {
+struct ReplayContext {
   const storage::Ledger* ledger;
   std::string ledger_path;  ///< For error messages.
   storage::State* state;
@@ -27,7 +27,7 @@ struct ReplayOf {
 /// memory. Periodically calls `progress` with the current slot and the tip. Returns kIntegrity,
 /// naming the first bad slot, if the chain is broken; earlier blocks may have been applied by then.
 /// Requires: the state has not applied beyond the tip.
-[[nodiscard]] Status Replay(const ReplayOf& of, replica::Recovered* recovered,
-                            const std::function<void(Slot done, Slot all)>& progress);
+[[nodiscard]] Status Replay(const ReplayContext& context, replica::RecoveredState* recovered,
+                            const std::function<void(Slot done, Slot total)>& progress);
 
 }  // namespace cairn::start

@@ -14,9 +14,9 @@
 #include "core/kv/range.h"
 #include "core/replica/transfer/startup_transfer.h"
 #include "node/peer_plan.h"
-#include "node/start/needs.h"
 #include "node/start/open_directory.h"
 #include "node/start/replay.h"
+#include "node/start/resource_checks.h"
 #include "node/start/transfer_loop.h"
 #include "storage/directory/base.h"
 #include "storage/directory/damage.h"
@@ -30,9 +30,9 @@ namespace {
 
 using storage::DamagedPart;
 
-constexpr Micros kLoadProgressEvery = 2 * kSecond;
+constexpr Micros kLoadProgressInterval = 2 * kSecond;
 /// The store has no running total of its keys, and a report must not delay the start.
-constexpr Micros kKeyCountTime = 10'000;
+constexpr Micros kKeyCountTimeLimit = 10'000;
 /// Release 0.3 needs only the current values, so going back to it is safer than the usual advice
 /// for data that no node has.
 constexpr char kMigrationAdvice[] =
@@ -42,7 +42,7 @@ constexpr char kMigrationAdvice[] =
 
 /// Returns whether the state's last applied block is the chain's block at that slot. Returns an
 /// error if that block can't be read, which proves nothing about the state.
-Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& ledger) {
+Result<bool> StateMatchesChain(const kv::StateMachine& machine, const storage::Ledger& ledger) {
   if (machine.applied() == 0) {
     return true;
   }
@@ -51,7 +51,7 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
   }
   // A state that was swept up to a higher base lacks the effects of blocks that this ledger has.
   if (machine.applied() > ledger.base() &&
-      !machine.store().table().Get(kv::Effects::RowKey(ledger.base() + 1))) {
+      !machine.store().table().Get(kv::EffectsRecorder::RowKey(ledger.base() + 1))) {
     return false;
   }
   const auto block = ledger.Read(machine.applied());
@@ -61,15 +61,15 @@ Result<bool> BelongsTo(const kv::StateMachine& machine, const storage::Ledger& l
 
 /// The result of a step that prepares the replay: an error, the data that only the peers can
 /// supply, or kComplete.
-using StepResult = Result<std::optional<Missing>>;
-const std::optional<Missing> kComplete;
+using StepResult = Result<std::optional<MissingData>>;
+const std::optional<MissingData> kComplete;
 
 bool IsComplete(const StepResult& step) { return step.ok() && !step.value(); }
 
 /// Converts the status of a read of the base's file. The peers can repair only damage.
 StepResult MissingIfDamaged(const Status& read) {
   if (read.code() == Code::kIntegrity) {
-    return {Missing{.blocks_from = std::nullopt, .base_damage = read}};
+    return {MissingData{.blocks_from = std::nullopt, .base_damage = read}};
   }
   return read.ok() ? StepResult(kComplete) : read;
 }
@@ -78,8 +78,12 @@ StepResult MissingIfDamaged(const Status& read) {
 /// and the other functions follow in that order.
 class Start {
  public:
-  Start(node::DurableState* durable, const config::Cluster& cluster, const StartUpTalk& talk)
-      : durable_(*durable), cluster_(cluster), talk_(talk), path_(durable->directory.path()) {}
+  Start(node::DurableState* durable, const config::Cluster& cluster,
+        const StartUpCallbacks& callbacks)
+      : durable_(*durable),
+        cluster_(cluster),
+        callbacks_(callbacks),
+        path_(durable->directory.path()) {}
 
   Status Run() {
     // Open. The saved state is opened even without a base, because it lists the peers to ask.
@@ -93,7 +97,7 @@ class Start {
     std::optional<Slot> repaired_base;
     while (!IsComplete(step)) {
       CAIRN_RETURN_IF_ERROR(step.status());
-      const Missing missing = *step.value();
+      const MissingData missing = *step.value();
       if (!missing.blocks_from) {
         if (repaired_base == ledger().base()) {
           return missing.base_damage;  // Each base gets one repair, so that the loop ends.
@@ -117,10 +121,14 @@ class Start {
     // With equal buffers, all nodes would flush at the same block.
     options.write_buffer_bytes -=
         options.write_buffer_bytes / 16 * ((durable_.directory.identity().node - 1) % 5);
-    options.on_damage = [restart = talk_.restart](const Status& why) { restart(why.message()); };
-    options.on_reclaim_failure = [say = talk_.say](const Status& why) { say(why.message()); };
+    options.on_damage = [restart = callbacks_.restart](const Status& reason) {
+      restart(reason.message());
+    };
+    options.on_reclaim_failure = [warn = callbacks_.warn](const Status& reason) {
+      warn(reason.message());
+    };
     auto opened = storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis),
-                                         options, talk_.say);
+                                         options, callbacks_.warn);
     CAIRN_RETURN_IF_ERROR(opened.status());
     if (opened->salvaged) {
       durable_.repaired.insert("ledger");
@@ -131,8 +139,9 @@ class Start {
       durable_.repaired.insert("blocks");
     }
     CAIRN_RETURN_IF_ERROR(
-        SalvageIfDamaged(storage::MigrateLedger(durable_.directory, &ledger(), talk_.inform)));
-    const Result<chain::SignerSeed> seed = storage::SigningSeedOf(durable_.directory, talk_.say);
+        SalvageIfDamaged(storage::MigrateLedger(durable_.directory, &ledger(), callbacks_.info)));
+    const Result<chain::SignerSeed> seed =
+        storage::LoadOrCreateSigningSeed(durable_.directory, callbacks_.warn);
     CAIRN_RETURN_IF_ERROR(seed.status());
     durable_.seed = seed.value();
     return Status::Ok();
@@ -141,10 +150,10 @@ class Start {
   /// Opens the base, and then finds the node's cluster if the directory belongs to none.
   StepResult OpenBase() {
     StepResult base =
-        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/false));
-    CAIRN_RETURN_IF_ERROR(IsComplete(base) ? storage::TidyAroundBase(path_, ledger().base())
+        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verify=*/false));
+    CAIRN_RETURN_IF_ERROR(IsComplete(base) ? storage::DeleteCrashLeftovers(path_, ledger().base())
                                            : base.status());
-    CAIRN_RETURN_IF_ERROR(SettleMembership(&durable_, cluster_, talk_));
+    CAIRN_RETURN_IF_ERROR(SettleMembership(&durable_, cluster_, callbacks_));
     return base;
   }
 
@@ -152,17 +161,17 @@ class Start {
     const Result<bool> resumed = storage::ResumeQuarantine(path_);
     CAIRN_RETURN_IF_ERROR(resumed.status());
     if (resumed.value()) {
-      talk_.say(
+      callbacks_.warn(
           "ITS STATE DIFFERS from that of a quorum, as the last run has found. It keeps the state "
           "in " +
           path_ + "/quarantine, and rebuilds");
     }
-    const Result<Slot> reloads_at = storage::FinishWrongState(path_, ledger().base());
+    const Result<Slot> reloads_at = storage::FinishWrongStateRepair(path_, ledger().base());
     CAIRN_RETURN_IF_ERROR(reloads_at.status());
-    durable_.reloads_at = reloads_at.value();
+    durable_.reload_slot = reloads_at.value();
     // A running node moves a damaged state away, and then restarts.
-    if (const Result<bool> there = storage::Exists(durable_.directory.Sub("state"));
-        there.ok() && !there.value() && ledger().head().tip > 0) {
+    if (const Result<bool> exists = storage::Exists(durable_.directory.Sub("state"));
+        exists.ok() && !exists.value() && ledger().head().tip > 0) {
       durable_.repaired.insert("state");
     }
     const Status opened = OpenState();
@@ -181,7 +190,7 @@ class Start {
     if (StateSlot() < ledger().base()) {
       return RebuildState();
     }
-    if (std::optional<Missing> lost = LostBlocksOfReplay()) {
+    if (std::optional<MissingData> lost = LostBlocksOfReplay()) {
       return lost;
     }
     const Result<bool> belongs = OpenMachine();
@@ -200,24 +209,25 @@ class Start {
     if (durable_.state == nullptr) {
       return kComplete;
     }
-    const Result<std::uint64_t> placed =
-        storage::FindPlacedValues(durable_.state.get(), talk_.inform);
-    CAIRN_RETURN_IF_ERROR(placed.status());
-    if (placed.value() == 0) {
+    const Result<std::uint64_t> external_bytes =
+        storage::FindExternalValues(durable_.state.get(), callbacks_.info);
+    CAIRN_RETURN_IF_ERROR(external_bytes.status());
+    if (external_bytes.value() == 0) {
       return kComplete;
     }
-    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(storage::VerifyChain(ledger(), talk_.inform)));
+    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(storage::VerifyChain(ledger(), callbacks_.info)));
     const StepResult base =
-        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verifies=*/true));
+        MissingIfDamaged(storage::OpenBase(path_, &ledger(), durable_.base, /*verify=*/true));
     CAIRN_RETURN_IF_ERROR(base.status());
-    if (std::optional<Missing> missing = base.value() ? base.value() : LostBlocks(0)) {
+    if (std::optional<MissingData> missing = base.value() ? base.value() : LostBlocks(0)) {
       missing->advice = kMigrationAdvice;
       return missing;
     }
-    const std::uint64_t space = storage::SpaceToRebuildState(durable_.directory, placed.value());
+    const std::uint64_t space =
+        storage::SpaceToRebuildState(durable_.directory, external_bytes.value());
     CAIRN_RETURN_IF_ERROR(CheckFreeSpace(path_, space, "migrating the state"));
-    talk_.inform("migrating " + durable_.directory.Sub("state") +
-                 ": it is rebuilt from the chain, with its own copy of large values");
+    callbacks_.info("migrating " + durable_.directory.Sub("state") +
+                    ": it is rebuilt from the chain, with its own copy of large values");
     CAIRN_RETURN_IF_ERROR(DeleteState());
     CAIRN_RETURN_IF_ERROR(OpenState());
     return kComplete;
@@ -225,10 +235,10 @@ class Start {
 
   /// Opens the state machine on the base's state, or on the empty state if there is no base.
   StepResult RebuildState() {
-    const auto unusable = [this](const std::string& why) {
+    const auto unusable = [this](const std::string& reason) {
       CAIRN_CHECK(ledger().base() > 0, "the empty state belongs to every chain");
       return Status::Integrity("the state in " + durable_.base->get()->path() +
-                               " can't be used: " + why);
+                               " can't be used: " + reason);
     };
     if (ledger().base() > 0) {
       if (StepResult loaded = MissingIfDamaged(LoadStateOfBase()); !IsComplete(loaded)) {
@@ -239,7 +249,7 @@ class Start {
     if (const Status format = CheckStateFormat(); !format.ok()) {
       return unusable(format.message() + ".");
     }
-    if (std::optional<Missing> lost = LostBlocksOfReplay()) {
+    if (std::optional<MissingData> lost = LostBlocksOfReplay()) {
       return lost;
     }
     const Result<bool> belongs = OpenMachine();
@@ -249,12 +259,12 @@ class Start {
 
   Status LoadStateOfBase() {
     CAIRN_RETURN_IF_ERROR(DeleteState());
-    talk_.inform("loading the state from " + durable_.base->get()->path());
+    callbacks_.info("loading the state from " + durable_.base->get()->path());
     Micros logged_at = system::MonotonicNow();
-    const auto progress = [&](std::uint64_t done, std::uint64_t all) {
-      if (const Micros now = system::MonotonicNow(); now - logged_at >= kLoadProgressEvery) {
+    const auto progress = [&](std::uint64_t done, std::uint64_t total) {
+      if (const Micros now = system::MonotonicNow(); now - logged_at >= kLoadProgressInterval) {
         logged_at = now;
-        talk_.inform(fmt::format("loading the state: {} of {} MiB", done >> 20, all >> 20));
+        callbacks_.info(fmt::format("loading the state: {} of {} MiB", done >> 20, total >> 20));
       }
     };
     CAIRN_RETURN_IF_ERROR(
@@ -266,7 +276,7 @@ class Start {
   Result<bool> OpenMachine() {
     durable_.machine =
         std::make_unique<kv::StateMachine>(durable_.state.get(), durable_.genesis.max_sessions);
-    Result<bool> belongs = BelongsTo(*durable_.machine, ledger());
+    Result<bool> belongs = StateMatchesChain(*durable_.machine, ledger());
     CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(belongs.status()));
     return belongs;
   }
@@ -275,10 +285,10 @@ class Start {
 
   /// Fetches the missing data from the peers. If no peer can supply it, the node gives up its
   /// incarnation and restarts with an empty ledger.
-  Status Transfer(const Missing& missing) {
+  Status Transfer(const MissingData& missing) {
     CAIRN_CHECK(durable_.machine == nullptr, "no state machine is open during a transfer");
     if (!missing.blocks_from) {
-      talk_.say(missing.base_damage.message());
+      callbacks_.warn(missing.base_damage.message());
       durable_.repaired.insert("checkpoint");
     }
     const bool has_members = durable_.state && CheckStateFormat().ok();
@@ -286,16 +296,17 @@ class Start {
         has_members ? kv::MembersIn(*durable_.state).value_or(Members{}) : Members{};
     const Ballot promised = ledger().head().promised;
     Status status = RunTransfer(missing, cluster_, members, durable_.directory, &ledger(),
-                                talk_.say, &durable_.start.repaired_by);
+                                callbacks_.warn, &durable_.start.repaired_by);
     CAIRN_CHECK(ledger().head().promised >= promised, "R1: a transfer lowers no promise");
     if (status.code() == Code::kNotFound) {
       durable_.ledger.reset();
-      CAIRN_RETURN_IF_ERROR(storage::Forget(&durable_.directory, status.message(), talk_.say));
+      CAIRN_RETURN_IF_ERROR(
+          storage::DiscardLedger(&durable_.directory, status.message(), callbacks_.warn));
       // Creating the ledger now keeps the incarnation that was just logged. If this fails, the next
       // start creates one.
       (void)storage::OpenOrSalvage(&durable_.directory, chain::MakeGenesis(durable_.genesis), {},
-                                   talk_.say);
-      talk_.restart("it has a new ledger");
+                                   callbacks_.warn);
+      callbacks_.restart("it has a new ledger");
     }
     return status;
   }
@@ -308,11 +319,12 @@ class Start {
     CAIRN_CHECK(ledger().base() <= applied && applied <= ledger().head().tip,
                 "the replay begins at a block of the ledger");
     CAIRN_CHECK(!LostBlocksOfReplay(), "the ledger has every block that the replay reads");
-    CAIRN_RETURN_IF_ERROR(DescribeLedger());
+    CAIRN_RETURN_IF_ERROR(FillRecovered());
     const Micros began = system::MonotonicNow();
-    const ReplayOf of{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
-                      durable_.machine.get()};
-    CAIRN_RETURN_IF_ERROR(SalvageIfDamaged(Replay(of, &durable_.recovered, talk_.progress)));
+    const ReplayContext context{&ledger(), durable_.directory.Sub("ledger"), durable_.state.get(),
+                                durable_.machine.get()};
+    CAIRN_RETURN_IF_ERROR(
+        SalvageIfDamaged(Replay(context, &durable_.recovered, callbacks_.progress)));
     const replica::LedgerHead& head = durable_.recovered.head;
     CAIRN_CHECK(durable_.machine->applied() == head.decided,
                 "the state has all decided blocks, and no undecided block");
@@ -320,8 +332,8 @@ class Start {
     CountKeys();
     RestoreEra();
     CAIRN_RETURN_IF_ERROR(OpenHistory());
-    const system::LogEmphasis dim(system::Emphasis::kDim);
-    talk_.inform(
+    const system::ScopedLogEmphasis dim(system::Emphasis::kDim);
+    callbacks_.info(
         fmt::format("{} block{} verified, {} replayed in {:.2f} s; tip {} ({:.12}), decided {}",
                     head.tip - applied, head.tip - applied == 1 ? "" : "s",
                     durable_.machine->applied() - applied,
@@ -331,8 +343,8 @@ class Start {
   }
 
   /// Records the ledger's holes and size, and all checkpoint files, for the replica.
-  Status DescribeLedger() {
-    replica::Recovered& recovered = durable_.recovered;
+  Status FillRecovered() {
+    replica::RecoveredState& recovered = durable_.recovered;
     recovered.holes = ledger().holes();
     recovered.commits = ledger().commits();
     recovered.block_bytes = storage::BytesOfFiles(durable_.directory.Sub("ledger"));
@@ -341,7 +353,7 @@ class Start {
                         file->index()->digest(), file->index()->version()};
     }
     durable_.checkpoints = std::make_unique<storage::CheckpointStore>(path_, durable_.base);
-    Result<std::vector<replica::HeldFile>> files = durable_.checkpoints->Load(talk_.say);
+    Result<std::vector<replica::HeldFile>> files = durable_.checkpoints->Load(callbacks_.warn);
     CAIRN_RETURN_IF_ERROR(files.status());
     recovered.files = std::move(files).value();
     return Status::Ok();
@@ -349,7 +361,7 @@ class Start {
 
   void CountKeys() {
     api::RangeCall range{.from = {}, .count_only = true, .counts_rest = true};
-    const Micros until = system::MonotonicNow() + kKeyCountTime;
+    const Micros until = system::MonotonicNow() + kKeyCountTimeLimit;
     do {
       api::RangePart part = kv::ReadRange(*durable_.machine, range);
       durable_.start.keys += part.count;
@@ -373,11 +385,11 @@ class Start {
   /// background.
   Status OpenHistory() {
     auto history = storage::HistoryStore::Open(path_, &ledger(), durable_.machine->applied(),
-                                               talk_.say, durable_.base);
+                                               callbacks_.warn, durable_.base);
     CAIRN_RETURN_IF_ERROR(history.status());
     durable_.history = std::move(history).value();
     durable_.recovered.heads =
-        replica::ReadSigners(durable_.machine->signers().last, [&](Slot slot) {
+        replica::ReadSigners(durable_.machine->signers().last_slot, [&](Slot slot) {
           const Result<BlockPtr> block = ledger().Read(slot);
           return block.ok() ? block.value() : nullptr;
         });
@@ -391,13 +403,13 @@ class Start {
 
   [[nodiscard]] storage::Ledger& ledger() const { return *durable_.ledger; }
 
-  [[nodiscard]] std::optional<Missing> LostBlocks(Slot from) const {
+  [[nodiscard]] std::optional<MissingData> LostBlocks(Slot from) const {
     const bool is_lost = replica::StartupTransfer::LacksBlocks(ledger().holes(), from);
-    return is_lost ? std::optional(Missing{from}) : std::nullopt;
+    return is_lost ? std::optional(MissingData{from}) : std::nullopt;
   }
 
   /// The replay needs the blocks from the state's slot on, and the replica the last decided block.
-  [[nodiscard]] std::optional<Missing> LostBlocksOfReplay() const {
+  [[nodiscard]] std::optional<MissingData> LostBlocksOfReplay() const {
     return LostBlocks(std::min(StateSlot(), ledger().head().decided));
   }
 
@@ -407,7 +419,7 @@ class Start {
     if (read.code() == Code::kIntegrity) {
       const auto marked = storage::HandleDamage(path_, DamagedPart::kLedger, read.message());
       CAIRN_RETURN_IF_ERROR(marked.status);
-      talk_.restart(marked.message);
+      callbacks_.restart(marked.message);
     }
     return read;
   }
@@ -429,7 +441,7 @@ class Start {
   [[nodiscard]] storage::State::Options StateOptions() const {
     storage::State::Options options;
     options.writes_tallies = true;
-    options.on_damage = [path = path_, restart = talk_.restart](const Status& damage) {
+    options.on_damage = [path = path_, restart = callbacks_.restart](const Status& damage) {
       restart(storage::HandleDamage(path, DamagedPart::kState, damage.message()).message);
     };
     return options;
@@ -444,16 +456,16 @@ class Start {
   }
 
   Status DeleteState() {
-    return RemoveState([this] { return storage::DeleteDerived(path_, "state"); });
+    return RemoveState([this] { return storage::DeleteDerivedFolder(path_, "state"); });
   }
 
   /// Moves the state to quarantine/, and opens an empty one.
-  Status QuarantineState(const std::string& why) {
+  Status QuarantineState(const std::string& reason) {
     durable_.repaired.insert("state");
     CAIRN_RETURN_IF_ERROR(RemoveState([&] {
-      const auto moved = storage::HandleDamage(path_, DamagedPart::kState, why);
+      const auto moved = storage::HandleDamage(path_, DamagedPart::kState, reason);
       if (moved.status.ok()) {
-        talk_.say(moved.message);
+        callbacks_.warn(moved.message);
       }
       return moved.status;
     }));
@@ -469,27 +481,27 @@ class Start {
     if (is_closed) {
       return Status::Ok();
     }
-    const std::string why = "the old state in " + path_ + " has failed, and is rebuilt";
-    talk_.restart(why);
-    return Status::Other(why);
+    const std::string reason = "the old state in " + path_ + " has failed, and is rebuilt";
+    callbacks_.restart(reason);
+    return Status::Other(reason);
   }
 
   node::DurableState& durable_;
   const config::Cluster& cluster_;
-  const StartUpTalk& talk_;
+  const StartUpCallbacks& callbacks_;
   const std::string path_;
 };
 
 }  // namespace
 
 Result<node::DurableState> StartUp(const std::string& path, const config::Cluster& cluster,
-                                   NodeId self, StartUpTalk talk) {
-  talk.inform = talk.inform ? talk.inform : talk.say;
-  CAIRN_RETURN_IF_ERROR(CheckRoom(path));
-  Result<node::DurableState> opened = OpenDirectory(path, cluster, self, talk);
+                                   NodeId self, StartUpCallbacks callbacks) {
+  callbacks.info = callbacks.info ? callbacks.info : callbacks.warn;
+  CAIRN_RETURN_IF_ERROR(CheckSpaceToStart(path));
+  Result<node::DurableState> opened = OpenDirectory(path, cluster, self, callbacks);
   CAIRN_RETURN_IF_ERROR(opened.status());
   node::DurableState durable = std::move(opened).value();
-  CAIRN_RETURN_IF_ERROR(Start(&durable, cluster, talk).Run());
+  CAIRN_RETURN_IF_ERROR(Start(&durable, cluster, callbacks).Run());
   CAIRN_RETURN_IF_ERROR(node::CheckFormsNoSecondCluster(durable.machine->members(), cluster, self));
   return durable;
 }

@@ -6,7 +6,7 @@
 
 #include "config/cluster.h"
 #include "node/durable_state.h"
-#include "node/start/start_up_talk.h"
+#include "node/start/start_up_callbacks.h"
 
 namespace cairn::start {
 
@@ -17,6 +17,6 @@ namespace cairn::start {
 /// it. Returns kIntegrity for damage that can't be repaired, or the errors of the storage classes.
 [[nodiscard]] Result<node::DurableState> StartUp(const std::string& directory,
                                                  const config::Cluster& cluster, NodeId self,
-                                                 StartUpTalk talk);
+                                                 StartUpCallbacks callbacks);
 
 }  // namespace cairn::start

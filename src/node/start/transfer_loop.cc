@@ -12,9 +12,9 @@
 #include "config/members_file.h"
 #include "core/checkpoint/contents.h"
 #include "core/replica/transfer/startup_transfer.h"
-#include "node/door/native/client_door.h"
 #include "node/driver.h"
 #include "node/peer_plan.h"
+#include "node/ports/native/native_port.h"
 #include "node/settings.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/checkpoints/checkpoint_store.h"
@@ -24,10 +24,10 @@ namespace {
 
 using Outcome = replica::StartupTransfer::Outcome;
 
-constexpr int kPollMs = 50;
+constexpr int kTransferPollTimeoutMs = 50;
 // A peer that sends requests without pause must not keep the loop from opening its own connections.
-constexpr int kTransferMessagesATurn = 64;
-constexpr Micros kWarnEvery = 5 * kSecond;
+constexpr int kMaxTransferMessagesPerTurn = 64;
+constexpr Micros kTransferWarnInterval = 5 * kSecond;
 
 /// Includes the cluster file's nodes even if `members` lacks them, because the state may be old.
 replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members& members,
@@ -35,10 +35,10 @@ replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members&
   replica::Contacts contacts;
   contacts.members = members;
   for (NodeId id = 1; id <= kMaxNodes; ++id) {
-    const Member* const member = members.changed != 0 ? members.Find(id) : nullptr;
+    const Member* const member = members.changed_slot != 0 ? members.Find(id) : nullptr;
     const config::NodeAddress* const listed = cluster.Find(id);
     if (id != self && (member != nullptr || listed != nullptr)) {
-      contacts.peers.push_back(member != nullptr ? *member : config::MemberOf(*listed));
+      contacts.peers.push_back(member != nullptr ? *member : config::ToMember(*listed));
     }
   }
   return contacts;
@@ -46,7 +46,7 @@ replica::Contacts ContactsAtStart(const config::Cluster& cluster, const Members&
 
 class TransferLoop {
  public:
-  TransferLoop(const Missing& missing, const storage::DataDirectory& directory,
+  TransferLoop(const MissingData& missing, const storage::DataDirectory& directory,
                storage::Ledger* ledger, const std::function<void(const std::string&)>& warn,
                std::set<NodeId>* senders)
       : missing_(missing), directory_(directory), ledger_(ledger), warn_(warn), senders_(senders) {}
@@ -54,7 +54,7 @@ class TransferLoop {
   Status Run(const config::Cluster& cluster, const Members& members) {
     Status opened = OpenBaseFile();
     if (!missing_.blocks_from &&
-        (file_ ? file_->damaged().empty() : opened.code() == Code::kOther)) {
+        (file_ ? file_->damaged_parts().empty() : opened.code() == Code::kOther)) {
       return opened;
     }
     base_problem_ = fmt::format("the checkpoint {} is {}",
@@ -63,16 +63,16 @@ class TransferLoop {
     CAIRN_RETURN_IF_ERROR(Connect(cluster, members));
     transfer_.emplace(TransferOptions(), system::MonotonicNow());
     if (!missing_.blocks_from) {
-      file_ ? transfer_->NoteDamagedBase(file_->index(), file_->damaged())
-            : transfer_->NoteUnreadableBase(opened.code() != Code::kNotFound);
+      file_ ? transfer_->OnDamagedBase(file_->index(), file_->damaged_parts())
+            : transfer_->OnUnreadableBase(opened.code() != Code::kNotFound);
     }
     const Slot base = ledger_->base();
     for (Micros warned_at = 0; !transfer_->outcome();) {
       if (const Micros now = system::MonotonicNow();
-          warned_at == 0 || now - warned_at >= kWarnEvery) {
-        warn_(Progress(/*is_first=*/std::exchange(warned_at, now) == 0));
+          warned_at == 0 || now - warned_at >= kTransferWarnInterval) {
+        warn_(DescribeProgress(/*is_first=*/std::exchange(warned_at, now) == 0));
       }
-      if (const Status status = Turn(); !status.ok()) {
+      if (const Status status = RunTurn(); !status.ok()) {
         // Only Finish may tell the caller to give up.
         return status.code() == Code::kNotFound ? Status::Other(status.message()) : status;
       }
@@ -99,7 +99,7 @@ class TransferLoop {
     if (contacts.peers.empty()) {
       return Status::Integrity(NoPeerMessage() + missing_.advice);
     }
-    net::PeerNetworkOptions options = node::PeerOptions(cluster, identity);
+    net::PeerNetworkOptions options = node::MakePeerOptions(cluster, identity);
     options.peers = node::PlanPeers(contacts, cluster, identity.node, identity.incarnation).peers;
     auto network = net::PeerNetwork::Open(std::move(options));
     CAIRN_RETURN_IF_ERROR(network.status());
@@ -108,10 +108,10 @@ class TransferLoop {
     if (const Hash formed = identity.formed.value_or(Hash{}); !formed.IsZero()) {
       network_->SetFormed(formed);
     }
-    auto door = door::ClientDoor::Open(node::DoorOptions(cluster, identity));
-    CAIRN_RETURN_IF_ERROR(door.status());
-    door_ = std::move(door).value();
-    door_->SetCallers(node::CallersOf(cluster, members), cluster.plain_links);
+    auto port = ports::NativePort::Open(node::MakeNativePortOptions(cluster, identity));
+    CAIRN_RETURN_IF_ERROR(port.status());
+    port_ = std::move(port).value();
+    port_->SetCallers(node::MakeCallers(cluster, members), cluster.plain_links);
     return Status::Ok();
   }
 
@@ -130,13 +130,14 @@ class TransferLoop {
         .holes = ledger_->holes(),
         .base = {base, file_ ? read_hash(base).value_or(Hash{}) : Hash{}, ledger_->base_digest(),
                  file_ ? file_->index()->version() : ledger_->version()},
-        .needed = missing_.blocks_from,
+        .replay_from = missing_.blocks_from,
         .read_hash = read_hash};
   }
 
-  Status Turn() {
-    net::WaitFor(std::array<net::Port*, 2>{network_.get(), door_.get()}, kPollMs, {});
-    for (int i = 0; i < kTransferMessagesATurn; ++i) {
+  Status RunTurn() {
+    net::WaitFor(std::array<net::Port*, 2>{network_.get(), port_.get()}, kTransferPollTimeoutMs,
+                 {});
+    for (int i = 0; i < kMaxTransferMessagesPerTurn; ++i) {
       const std::optional<replica::Inbound> message = network_->Next();
       if (!message) {
         break;
@@ -147,10 +148,10 @@ class TransferLoop {
           (!effects.file.empty() && std::holds_alternative<replica::Part>(message->message))) {
         senders_->insert(message->from);
       }
-      CAIRN_RETURN_IF_ERROR(CarryOut(std::move(effects)));
+      CAIRN_RETURN_IF_ERROR(ExecuteEffects(std::move(effects)));
     }
-    while (const auto call = door_->Next()) {
-      door_->Reply(
+    while (const auto call = port_->Next()) {
+      port_->Reply(
           call->address,
           api::Answer{Code::kUnavailable,
                       missing_.blocks_from ? "this node is fetching blocks that its disk has lost, "
@@ -162,13 +163,13 @@ class TransferLoop {
                       0});
     }
     for (const auto& [peer, at] : network_->SlowSenders(system::MonotonicNow())) {
-      transfer_->NoteArriving(peer, at);
+      transfer_->OnMessageProgress(peer, at);
     }
     transfer_->Tick(system::MonotonicNow());
-    return CarryOut(transfer_->TakeEffects());
+    return ExecuteEffects(transfer_->TakeEffects());
   }
 
-  Status CarryOut(replica::Effects effects) {
+  Status ExecuteEffects(replica::Effects effects) {
     if (effects.write.needed) {
       ledger_->Commit(effects.write);
       transfer_->OnDurable(ledger_->head(), ledger_->holes());
@@ -179,7 +180,7 @@ class TransferLoop {
       }
     }
     for (const replica::ServePart& serve : effects.serve_parts) {
-      effects.after_sync.push_back({serve.to, storage::PartFor(serve.ask, file_.get())});
+      effects.after_sync.push_back({serve.to, storage::AnswerFetchPart(serve.ask, file_.get())});
     }
     for (const replica::Outbound& message : effects.after_sync) {
       network_->Send(message, transfer_->stamp(), {});
@@ -195,14 +196,14 @@ class TransferLoop {
       return file_->ReplacePart(step.part, step.bytes);
     }
     if (step.kind == replica::FileStep::Kind::kRepairIndex) {
-      const auto file = storage::CheckpointFile::Mend(directory_.path(), step.index);
+      const auto file = storage::CheckpointFile::RestoreIndex(directory_.path(), step.index);
       CAIRN_RETURN_IF_ERROR(file.status());
       file_ = file.value();
       const Status verified = file_->Verify();
-      transfer_->NoteDamagedBase(file_->index(), file_->damaged());
-      return file_->damaged().empty() ? verified : Status::Ok();
+      transfer_->OnDamagedBase(file_->index(), file_->damaged_parts());
+      return file_->damaged_parts().empty() ? verified : Status::Ok();
     }
-    const Result<BlockPtr> block = store_.Store(step);
+    const Result<BlockPtr> block = store_.Execute(step);
     if (!block.ok() || block.value() == nullptr) {
       return block.status();
     }
@@ -226,7 +227,7 @@ class TransferLoop {
 
   /// `base` is the ledger's base before the transfer.
   [[nodiscard]] Status Finish(Slot base) const {
-    if (transfer_->outcome() == Outcome::kOtherChain) {
+    if (transfer_->outcome() == Outcome::kChainMismatch) {
       return Status::Integrity(fmt::format(
           "the other nodes know another block as decided at slot {} than {} does: move that "
           "directory away, and start this node with an empty one",
@@ -241,7 +242,8 @@ class TransferLoop {
                              directory_.Sub("ledger"),
                              slot > ledger_->head().decided ? ", which is not decided," : "")) +
           ", and no other node sends it, although a majority is working" +
-          (transfer_->IsAccused() ? "; its peers report that this directory is an old copy" : ""));
+          (transfer_->IsReportedStale() ? "; its peers report that this directory is an old copy"
+                                        : ""));
     }
     warn_(ledger_->base() != base
               ? fmt::format("has installed the checkpoint of slot {} as its base", ledger_->base())
@@ -265,13 +267,13 @@ class TransferLoop {
         directory_.path());
   }
 
-  [[nodiscard]] std::string Progress(bool is_first) const {
+  [[nodiscard]] std::string DescribeProgress(bool is_first) const {
     if (const std::optional<replica::FileFetch>& fetch = transfer_->fetch(); fetch && !is_first) {
       const Slot slot = fetch->base().slot;
       return fetch->parts() == 0
                  ? fmt::format("waiting for the index of the checkpoint of slot {}", slot)
                  : fmt::format("has {} of {} parts of the checkpoint of slot {}",
-                               fetch->parts() - fetch->missing(), fetch->parts(), slot);
+                               fetch->parts() - fetch->missing_parts(), fetch->parts(), slot);
     }
     if (!missing_.blocks_from) {
       return base_problem_ +
@@ -288,7 +290,7 @@ class TransferLoop {
         directory_.Sub("ledger"), missing_.advice);
   }
 
-  const Missing& missing_;
+  const MissingData& missing_;
   const storage::DataDirectory& directory_;
   storage::Ledger* ledger_;
   const std::function<void(const std::string&)>& warn_;
@@ -297,15 +299,16 @@ class TransferLoop {
   std::string base_problem_;
   storage::CheckpointStore store_{directory_.path()};
   std::unique_ptr<net::PeerNetwork> network_;
-  std::unique_ptr<door::Door> door_;
+  std::unique_ptr<ports::ClientPort> port_;
   std::optional<replica::StartupTransfer> transfer_;
 };
 
 }  // namespace
 
-Status RunTransfer(const Missing& missing, const config::Cluster& cluster, const Members& members,
-                   const storage::DataDirectory& directory, storage::Ledger* ledger,
-                   const std::function<void(const std::string&)>& warn, std::set<NodeId>* senders) {
+Status RunTransfer(const MissingData& missing, const config::Cluster& cluster,
+                   const Members& members, const storage::DataDirectory& directory,
+                   storage::Ledger* ledger, const std::function<void(const std::string&)>& warn,
+                   std::set<NodeId>* senders) {
   CAIRN_CHECK(missing.blocks_from
                   ? replica::StartupTransfer::LacksBlocks(ledger->holes(), missing.blocks_from)
                   : ledger->base() != 0,

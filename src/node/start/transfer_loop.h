@@ -14,7 +14,7 @@
 namespace cairn::start {
 
 /// The data that a replay lacks.
-struct Missing {
+struct MissingData {
   /// The slot from which lost blocks are needed. If empty, the base's file is missing or damaged.
   std::optional<Slot> blocks_from;
   /// Why the base can't be read, if `blocks_from` is empty.
@@ -27,7 +27,7 @@ struct Missing {
 /// cluster file and of `members`, which may be old or empty. Adds the peers whose data was stored
 /// to `senders`. Returns kNotFound if the node must give up its incarnation, kIntegrity if no node
 /// can help, or an error of the sockets or the disk.
-[[nodiscard]] Status RunTransfer(const Missing& missing, const config::Cluster& cluster,
+[[nodiscard]] Status RunTransfer(const MissingData& missing, const config::Cluster& cluster,
                                  const Members& members, const storage::DataDirectory& directory,
                                  storage::Ledger* ledger,
                                  const std::function<void(const std::string&)>& warn,

@@ -8,7 +8,7 @@
 #include "api/transaction_format.h"
 #include "base/system/clock.h"
 #include "base/text/text.h"
-#include "client/recipes/kept_lease.h"
+#include "client/recipes/lease_keeper.h"
 
 namespace cairn::crash {
 namespace {
@@ -98,7 +98,7 @@ void Watchers::Hold(std::size_t index) {
   while (holding_) {
     client.SetTimeout(kTimeout);
     const std::uint32_t seconds = 2 + random() % 4;
-    client::KeptLease lease(seconds, &client);
+    client::LeaseKeeper lease(seconds, &client);
     if (!lease.Grant().ok()) {
       continue;
     }
@@ -106,8 +106,8 @@ void Watchers::Hold(std::size_t index) {
       TakeTurn(client, "held-" + text::ClientText(lease.id()) + name, lease.id());
     }
     const Micros ends = system::MonotonicNow() + random() % (10 * kSecond);
-    while (holding_ && system::MonotonicNow() < ends && lease.Keep()) {
-      std::this_thread::sleep_for(std::chrono::microseconds(client::KeptLease::kKeepEvery));
+    while (holding_ && system::MonotonicNow() < ends && lease.Poll()) {
+      std::this_thread::sleep_for(std::chrono::microseconds(client::LeaseKeeper::kPollInterval));
     }
     // A third of its life follows on the time at which its holder takes it for lost.
     Write({.lease = lease.id(),

@@ -7,7 +7,7 @@ namespace {
 
 TEST(LeaseTest, ComesBackAsItWas) {
   EXPECT_EQ(DecodeGrant(EncodeGrant({7, 10}))->seconds, 10U);
-  EXPECT_EQ(DecodeRevoke(EncodeRevoke({7, 9})), (LeaseEnd{7, 9}));
+  EXPECT_EQ(DecodeRevoke(EncodeRevoke({7, 9})), (LeaseRevoke{7, 9}));
   const std::vector<LeaseState> leases = {{1, 2, 3}, {4, 5, 6}};
   EXPECT_EQ(DecodeLeases(EncodeLeases(leases)), leases);
 }

@@ -59,7 +59,7 @@ TEST(OperationTest, ATransactionHasNoKeyAndTheRightBytes) {
   Request request = PutOf("", EncodeTransaction({.then = {TxnPut{.key = "k"}}}));
   request.op = Op::kTxn;
   EXPECT_TRUE(CheckRequest(request).ok());
-  EXPECT_EQ(LoadOf(request), 0U);
+  EXPECT_EQ(ApplyCost(request), 0U);
   request.key = "k";
   EXPECT_EQ(CheckRequest(request).message(), "a txn has no key of its own");
   request.key.clear();

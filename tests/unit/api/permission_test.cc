@@ -146,9 +146,9 @@ TEST(PermissionTest, EveryPartOfATransactionCounts) {
   EXPECT_FALSE(May(kWriter, Txn({.then = {inside, TxnGet{.keys = outside}}})));
   EXPECT_FALSE(May(kWriter, Txn({.then = {inside}, .otherwise = {TxnDelete{.keys = outside}}})));
   EXPECT_TRUE(May(kWriter, Txn({.then = {TxnPut{.key = "billing/1", .lease = 7}}})));
-  EXPECT_TRUE(NamesLease(Txn({.then = {TxnPut{.key = "billing/1", .lease = 7}}}).request));
-  EXPECT_TRUE(NamesLease(Txn({.otherwise = {TxnPut{.key = "billing/1", .lease = 7}}}).request));
-  EXPECT_FALSE(NamesLease(Txn({.then = {inside}}).request));
+  EXPECT_TRUE(RefersToLease(Txn({.then = {TxnPut{.key = "billing/1", .lease = 7}}}).request));
+  EXPECT_TRUE(RefersToLease(Txn({.otherwise = {TxnPut{.key = "billing/1", .lease = 7}}}).request));
+  EXPECT_FALSE(RefersToLease(Txn({.then = {inside}}).request));
   const KeySpan over{.from = "billing/", .to = ""};
   EXPECT_FALSE(May(kWriter, Txn({.then = {TxnDelete{.keys = over}}})));
 }

@@ -41,7 +41,7 @@ TEST(TransactionFormatTest, AFormReplacesEachValueAndNothingElse) {
         .then = {TxnPut{.key = "a", .value = value}, TxnPut{.key = "b", .keep_value = true}},
         .otherwise = {Transaction{.then = {TxnPut{.key = "c", .value = value}}}}};
   };
-  const ValueForm length = [](std::string_view value) { return std::to_string(value.size()); };
+  const ValueMapper length = [](std::string_view value) { return std::to_string(value.size()); };
   const std::string bytes = EncodeTransaction(with("value"));
   EXPECT_EQ(DecodeTransaction(bytes, length).value(), with("5"));
   EXPECT_EQ(DecodeTransaction(bytes, OmitValue).value(), with(""));

@@ -28,21 +28,21 @@ TEST(TransactionCodecTest, IsRefusedForWhatNoStoreCanDo) {
 TEST(TransactionCodecTest, AKeyIsWrittenOnceInEachRun) {
   const TxnPut put{.key = "b"};
   const Transaction either{.then = {put}, .otherwise = {put}};
-  EXPECT_FALSE(WritesTwice({either}, true));
-  EXPECT_TRUE(WritesTwice({either, put}, false));
-  EXPECT_TRUE(WritesTwice({either, either}, false));
+  EXPECT_FALSE(HasDuplicateWrite({either}, true));
+  EXPECT_TRUE(HasDuplicateWrite({either, put}, false));
+  EXPECT_TRUE(HasDuplicateWrite({either, either}, false));
   const TxnDelete del{.keys = {"a", "c"}};
-  EXPECT_FALSE(WritesTwice({del, put}, false));
-  EXPECT_TRUE(WritesTwice({put, del}, true));
-  EXPECT_TRUE(WritesTwice({Transaction{.then = {del}}, put}, true));
-  EXPECT_FALSE(WritesTwice({TxnDelete{.keys = {"a", ""}}, put}, true)) << "etcd takes it";
+  EXPECT_FALSE(HasDuplicateWrite({del, put}, false));
+  EXPECT_TRUE(HasDuplicateWrite({put, del}, true));
+  EXPECT_TRUE(HasDuplicateWrite({Transaction{.then = {del}}, put}, true));
+  EXPECT_FALSE(HasDuplicateWrite({TxnDelete{.keys = {"a", ""}}, put}, true)) << "etcd takes it";
 }
 
 TEST(TransactionCodecTest, WhatStandsWithinCountsAsOperations) {
   const Transaction within{.compares = {RevisionIs("a", 0)},
                            .then = {TxnGet{.keys = {"a", {}}}},
                            .otherwise = {TxnGet{.keys = {"a", {}}}}};
-  EXPECT_EQ(CountOf({.then = {within, TxnPut{.key = "a"}}}), 5U);
+  EXPECT_EQ(CountOperations({.then = {within, TxnPut{.key = "a"}}}), 5U);
   Transaction deep;
   for (std::size_t i = 0; i <= kMaxTxnOperations; ++i) {
     deep = Transaction{.then = {deep}};
@@ -52,12 +52,12 @@ TEST(TransactionCodecTest, WhatStandsWithinCountsAsOperations) {
 }
 
 TEST(TransactionCodecTest, ReadsAndRangesCountAsLoad) {
-  EXPECT_EQ(LoadOf({.then = {TxnPut{.key = "a"}}}), 0U);
-  const std::size_t read = LoadOf({.then = {TxnGet{.keys = {"a", {}}}}});
+  EXPECT_EQ(ApplyCost({.then = {TxnPut{.key = "a"}}}), 0U);
+  const std::size_t read = ApplyCost({.then = {TxnGet{.keys = {"a", {}}}}});
   EXPECT_GT(read, 0U);
-  EXPECT_EQ(LoadOf({.compares = {RevisionIs("a", 1)}, .then = {TxnGet{.keys = {"a", {}}}}}),
+  EXPECT_EQ(ApplyCost({.compares = {RevisionIs("a", 1)}, .then = {TxnGet{.keys = {"a", {}}}}}),
             2 * read);
-  EXPECT_GT(LoadOf({.then = {TxnDelete{.keys = {"a", "b"}}}}), read);
+  EXPECT_GT(ApplyCost({.then = {TxnDelete{.keys = {"a", "b"}}}}), read);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands.h"
+#include "cli/client_commands.h"
 #include "cli/help/help.h"
 #include "cli/parser.h"
 #include "cli/shell/shell.h"

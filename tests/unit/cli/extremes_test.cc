@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/load/load.h"
+#include "cli/load/load_generator.h"
 #include "cli/render/render.h"
 #include "cli/render/summary.h"
 #include "client/admin.h"
@@ -88,11 +88,11 @@ TEST(ClientExtremesTest, AClientThatWasToldAFalseSlotTakesTheLeaders) {
     options.clients = 2;
     options.nodes = {1};
     options.duration = 1'000'000;
-    load::Load load(fake.cluster, options, fake.MakeEnvironment());
+    load::LoadGenerator load(fake.cluster, options, fake.MakeEnvironment());
     const Result<load::LoadResult> result = load.Run(nullptr);
     ASSERT_TRUE(result.ok());
     EXPECT_GT(result->operations, 0U) << slot;
-    EXPECT_EQ(result->Errors(), 0U) << slot;
+    EXPECT_EQ(result->ErrorCount(), 0U) << slot;
   }
 }
 
@@ -110,10 +110,10 @@ TEST(ClientExtremesTest, AGreetingAtItsExtremesStopsNothing) {
     options.clients = 4;
     options.nodes = {1};
     options.duration = 100'000;
-    load::Load load(fake.cluster, options, fake.MakeEnvironment());
+    load::LoadGenerator load(fake.cluster, options, fake.MakeEnvironment());
     const Result<load::LoadResult> result = load.Run(nullptr);
     ASSERT_TRUE(result.ok());
-    EXPECT_EQ(result->Errors(), 0U);
+    EXPECT_EQ(result->ErrorCount(), 0U);
   }
 }
 

@@ -16,7 +16,7 @@ TEST(FileKindTest, RecognizesAFileByItsFirstBytes) {
   storage::TempDirectory directory;
   const auto kind_of = [path = directory.Sub("file")](const std::string& bytes) {
     std::ofstream(path) << bytes;
-    return KindOfFile(path).value();
+    return DetectFileKind(path).value();
   };
   EXPECT_EQ(kind_of(""), FileKind::kUnknown);
   EXPECT_EQ(kind_of("cairn-fork@v1\nolder "), FileKind::kEvidence);
@@ -32,14 +32,14 @@ TEST(FileKindTest, RecognizesAPipeAndLeavesItsBytesToTheReader) {
   ASSERT_EQ(::write(ends[1], "cairnbak!", 9), 9);
   ::close(ends[1]);
   const std::string path = "/dev/fd/" + std::to_string(ends[0]);
-  EXPECT_EQ(KindOfFile(path).value(), FileKind::kBackup);
-  EXPECT_EQ(KindOfFile(path).value(), FileKind::kBackup);
-  EXPECT_EQ(offline::ReadSource(offline::SourceAt(path), 100).value(), "cairnbak!");
+  EXPECT_EQ(DetectFileKind(path).value(), FileKind::kBackup);
+  EXPECT_EQ(DetectFileKind(path).value(), FileKind::kBackup);
+  EXPECT_EQ(offline::ReadSource(offline::MakeFileSource(path), 100).value(), "cairnbak!");
   ::close(ends[0]);
 }
 
 TEST(FileKindTest, ReportsAFileThatOpensButFailsToRead) {
-  const std::string message = KindOfFile("/proc/self/mem").status().message();
+  const std::string message = DetectFileKind("/proc/self/mem").status().message();
   EXPECT_TRUE(message.starts_with("could not read /proc/self/mem: Input/output error")) << message;
 }
 

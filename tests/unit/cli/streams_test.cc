@@ -19,7 +19,7 @@ class TimeoutTest : public ::testing::Test {
   static Result<Micros> Of(std::optional<double> seconds) {
     GlobalOptions global;
     global.timeout = seconds;
-    return TimeoutOf(global);
+    return ResolveTimeout(global);
   }
 };
 
@@ -61,12 +61,12 @@ TEST(RefuseTest, TheReasonIsASentenceOrJsonAndNeverBoth) {
   std::ostringstream out;
   std::ostringstream err;
   const Streams streams{{}, &out, &err, {}};
-  EXPECT_EQ(Refuse(streams, false, "put", Status::Usage("the key is empty")), 2);
-  EXPECT_EQ(Refuse(streams, false, "", Status::Denied("no")), 7);
+  EXPECT_EQ(ReportError(streams, false, "put", Status::Usage("the key is empty")), 2);
+  EXPECT_EQ(ReportError(streams, false, "", Status::Denied("no")), 7);
   EXPECT_EQ(err.str(), "cairn put: the key is empty\ncairn: no\n");
   EXPECT_EQ(out.str(), "");
   err.str("");
-  EXPECT_EQ(Refuse(streams, true, "put", Status::Usage("the key is empty")), 2);
+  EXPECT_EQ(ReportError(streams, true, "put", Status::Usage("the key is empty")), 2);
   EXPECT_EQ(err.str(), "");
   const text::Json json = text::Json::parse(out.str());
   EXPECT_EQ(json["op"], "put");
@@ -80,19 +80,19 @@ TEST(StreamsTest, ATerminalGetsNoControlCharactersFromAValue) {
   streams.to_terminal = true;
   for (const std::string harmless :
        {"", "plain", "two\nlines\tand a tab", "K\xc3\xa4se \xe2\x82\xac"}) {
-    EXPECT_EQ(ShownValue(streams, harmless), harmless);
+    EXPECT_EQ(FormatValueForOutput(streams, harmless), harmless);
   }
   for (const std::string hostile : {"\x1b]0;title\x07", "a\rb", "\x7f", "\xff",
                                     "\xc2\x9b"
                                     "31m"}) {
-    const std::string shown = ShownValue(streams, hostile);
+    const std::string shown = FormatValueForOutput(streams, hostile);
     EXPECT_NE(shown, hostile);
     EXPECT_EQ(shown.front(), '"');
     EXPECT_EQ(shown.find_first_of("\x1b\r\x7f"), std::string::npos);
     EXPECT_EQ(shown.find("\xc2\x9b"), std::string::npos);
   }
   streams.to_terminal = false;
-  EXPECT_EQ(ShownValue(streams, "\x1b[2J"), "\x1b[2J");
+  EXPECT_EQ(FormatValueForOutput(streams, "\x1b[2J"), "\x1b[2J");
 }
 
 }  // namespace

@@ -282,18 +282,18 @@ TEST_F(ClientCallsTest, TellsEitherEndOfALinkToCutIt) {
     const auto& call = std::get<api::FaultCall>(body);
     return api::FaultDone{std::to_string(call.a) + "-" + std::to_string(call.b)};
   });
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 1, 3).value(), "1-3");
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFailLink, 1, 3).value(), "1-3");
   fake_.nodes[1].up = false;
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 1, 3).value(), "3-1");
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 3, 3).status().code(), Code::kUsage);
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFixLink, 3, 9).status().code(), Code::kUsage);
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFixLink, 1, 3).value(), "3-1");
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFixLink, 3, 3).status().code(), Code::kUsage);
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFixLink, 3, 9).status().code(), Code::kUsage);
 }
 
 TEST_F(ClientCallsTest, PassesOnThatFaultsAreNotAllowed) {
   fake_.SetAnswers([](const api::CallBody&) {
     return FakeCluster::Failed(Code::kDenied, "the cluster file does not allow faults");
   });
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 1, 3).status().code(), Code::kDenied);
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFailLink, 1, 3).status().code(), Code::kDenied);
   EXPECT_EQ(FailProcess(client_, 1).status().code(), Code::kDenied);
 }
 
@@ -317,7 +317,7 @@ TEST_F(ClientCallsTest, NoFaultIsLeftWaitingForADeadNode) {
 TEST_F(ClientCallsTest, NobodyElseIsToldToFail) {
   fake_.nodes[2].welcome.node = 3;
   EXPECT_EQ(FailProcess(client_, 2).status().code(), Code::kUsage);
-  EXPECT_EQ(FaultLink(client_, FaultKind::kFailLink, 2, 1).status().code(), Code::kUsage);
+  EXPECT_EQ(SendLinkFault(client_, FaultKind::kFailLink, 2, 1).status().code(), Code::kUsage);
   EXPECT_EQ(client_.Reconnect(2).code(), Code::kUsage);
   EXPECT_TRUE(fake_.nodes[2].calls.empty());
 }

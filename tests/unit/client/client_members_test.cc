@@ -28,9 +28,9 @@ class ClientMembersTest : public ::testing::Test {
 
   void SetTable(Slot slot, const std::vector<NodeId>& ids) {
     Members& table = report_.members.table;
-    table = {.changed = slot};
+    table = {.changed_slot = slot};
     for (const NodeId id : ids) {
-      table.all.push_back(config::MemberOf(*fake_.cluster.Find(id)));
+      table.entries.push_back(config::ToMember(*fake_.cluster.Find(id)));
     }
     fake_.members_at = slot;
   }
@@ -66,7 +66,7 @@ TEST_F(ClientMembersTest, ARunningClientOutlivesAllNodesOfItsFile) {
   EXPECT_GE(client.Put("k", "v").node, 3U);
   EXPECT_TRUE(client.Run({{Op::kPut, "k", "v"}}).at(0).ok());
   ASSERT_NE(client.members(), nullptr);
-  EXPECT_EQ(client.members()->changed, 25U);
+  EXPECT_EQ(client.members()->changed_slot, 25U);
 }
 
 TEST_F(ClientMembersTest, ARemovedNodeLeadsToTheMembers) {
@@ -99,15 +99,15 @@ TEST_F(ClientMembersTest, TheFileOfACopyNeverLeadsToTheOriginal) {
 
 TEST_F(ClientMembersTest, ANodeThatHasMovedIsFoundAtTheAddressOfTheTable) {
   file_.nodes[1].client_port = 6002;
-  report_.members.table.former.push_back({config::MemberOf(file_.nodes[1]), 20, false});
+  report_.members.table.former.push_back({config::ToMember(file_.nodes[1]), 20, false});
   Client client(file_, {}, fake_.MakeEnvironment());
   EXPECT_EQ(IdsOf(client.StatusOfAll()), (std::vector<NodeId>{1, 2, 3, 4}));
   EXPECT_EQ(client.link(2).address().client_port, 5002);
 }
 
 TEST_F(ClientMembersTest, TheAddressOfTheFileStaysWhileItWorks) {
-  report_.members.table.all[0].admitted = 20;
-  report_.members.table.all[0].address.client_port = 6001;
+  report_.members.table.entries[0].added_slot = 20;
+  report_.members.table.entries[0].address.client_port = 6001;
   Client client(file_, {.preferred = 1, .only_preferred = true}, fake_.MakeEnvironment());
   client.LearnMembers();
   EXPECT_TRUE(client.Put("k", "v").ok());
@@ -119,7 +119,7 @@ TEST_F(ClientMembersTest, TheAddressOfTheFileStaysWhileItWorks) {
 }
 
 TEST_F(ClientMembersTest, ATableLeadsToNoLinkThatTheFileForbids) {
-  report_.members.table.all[3].address.host = "db4.example.org";
+  report_.members.table.entries[3].address.host = "db4.example.org";
   Client client(file_, {}, fake_.MakeEnvironment());
   EXPECT_TRUE(client.FindNode(3).ok());
   EXPECT_FALSE(client.FindNode(4).ok());
@@ -139,7 +139,7 @@ TEST_F(ClientMembersTest, ARefusalOfAChangeIsFinal) {
     return api::Answer{.code = Code::kUnavailable,
                        .message = "another change is open",
                        .value = {},
-                       .refusal = api::ChangeRefusal::kChangeOpen};
+                       .refusal = api::ChangeRefusal::kChangeInProgress};
   });
   Client client(file_, {}, fake_.MakeEnvironment());
   const OperationResult result = client.Manage({.kind = api::ManageCall::Kind::kRemove, .node = 2});

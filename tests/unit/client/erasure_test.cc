@@ -19,7 +19,7 @@ class AwaitErasureTest : public ::testing::Test {
       return api::ReplyBody(report);
     };
   }
-  std::vector<Leftover> Await(const std::vector<Unpruned>& unpruned = {}) {
+  std::vector<LeftoverFiles> Await(const std::vector<UnprunedNode>& unpruned = {}) {
     Client client(fake_.cluster, {}, fake_.MakeEnvironment());
     return AwaitErasure(client, unpruned, [](const std::string&) {});
   }
@@ -32,7 +32,7 @@ TEST_F(AwaitErasureTest, WaitsForAnErasureAndReturnsTheLeftovers) {
   const Micros end = fake_.now + 30 * kSecond;
   SetNote(1, api::NoteCode::kErasing, "state/7.sst", end);
   SetNote(2, api::NoteCode::kLeftovers, "quarantine", kForever);
-  const std::vector<Leftover> leftovers = Await();
+  const std::vector<LeftoverFiles> leftovers = Await();
   EXPECT_GE(fake_.now, end);
   ASSERT_EQ(leftovers.size(), 1U);
   EXPECT_EQ(leftovers[0].node, 2U);
@@ -42,7 +42,7 @@ TEST_F(AwaitErasureTest, WaitsForAnErasureAndReturnsTheLeftovers) {
 TEST_F(AwaitErasureTest, NamesAStalledErasureAndANodeThatStops) {
   SetNote(1, api::NoteCode::kErasing, "state/7.sst", kForever);
   fake_.nodes[2].up = false;
-  const std::vector<Leftover> leftovers = Await();
+  const std::vector<LeftoverFiles> leftovers = Await();
   ASSERT_EQ(leftovers.size(), 2U);
   EXPECT_TRUE(leftovers[0].files.starts_with("state/7.sst: ")) << leftovers[0].files;
   EXPECT_EQ(Await({{.node = 2}}).size(), 1U) << "an unpruned node is reported as that";

@@ -14,11 +14,12 @@ namespace cairn::client {
 class FakeMembers {
  public:
   explicit FakeMembers(FakeCluster* fake) : fake_(fake) {
-    table.changed = 1;
+    table.changed_slot = 1;
     for (const config::NodeAddress& node : fake->cluster.nodes) {
-      table.all.push_back({node.id, MemberRole::kVoter, LifeOf(node.id), 0, AddressOf(node.id)});
+      table.entries.push_back(
+          {node.id, MemberRole::kVoter, LifeOf(node.id), 0, AddressOf(node.id)});
     }
-    const auto spare = static_cast<NodeId>(table.all.size() + 1);
+    const auto spare = static_cast<NodeId>(table.entries.size() + 1);
     fake->nodes[spare].up = false;
     fake->nodes[spare].welcome = {spare, "test", {}, 10, 0, kNewestVersion};
     for (auto& [id, node] : fake->nodes) {
@@ -36,12 +37,12 @@ class FakeMembers {
     return node + (wiped.contains(node) ? 200U : 100U);
   }
   /// Requires: the table has the node.
-  Member& Entry(NodeId node) { return *std::ranges::find(table.all, node, &Member::id); }
+  Member& Entry(NodeId node) { return *std::ranges::find(table.entries, node, &Member::id); }
   /// Makes the present life of the node a voter.
   void GiveVote(NodeId node) {
     Entry(node).role = MemberRole::kVoter;
     Entry(node).incarnation = LifeOf(node);
-    table.changed = ++decided;
+    table.changed_slot = ++decided;
   }
 
   Members table;
@@ -64,9 +65,9 @@ class FakeMembers {
     }
     api::StatusReport report;
     report.replica.node = node;
-    report.replica.role = node == 1                         ? api::NodeRole::kLeader
-                          : table.Votes(node, LifeOf(node)) ? api::NodeRole::kFollower
-                                                            : api::NodeRole::kLearner;
+    report.replica.role = node == 1                           ? api::NodeRole::kLeader
+                          : table.IsVoter(node, LifeOf(node)) ? api::NodeRole::kFollower
+                                                              : api::NodeRole::kLearner;
     report.replica.leader = 1;
     report.replica.quorum = quorum;
     report.replica.decided = behind.contains(node) ? 10 : decided;
@@ -75,8 +76,8 @@ class FakeMembers {
     report.cluster_key = kClusterKey;
     report.listens = AddressOf(node);
     report.members.table = table;
-    report.members.waits = table.open ? "a signed head" : "";
-    for (const Member& member : table.all) {
+    report.members.waits = table.change_pending ? "a signed head" : "";
+    for (const Member& member : table.entries) {
       if (member.id != node && fake_->nodes.at(member.id).up) {
         report.members.linked.push_back({member.id, LifeOf(member.id), decided, kNewestVersion});
       }
@@ -88,22 +89,23 @@ class FakeMembers {
     using Kind = api::ManageCall::Kind;
     const bool is_member = table.Find(order.node) != nullptr;
     if (order.kind == Kind::kAdd && !is_member) {
-      table.changed = ++decided;
-      table.all.push_back({order.node, order.learner ? MemberRole::kLearner : MemberRole::kJoining,
-                           0, decided, order.address});
+      table.changed_slot = ++decided;
+      table.entries.push_back({order.node,
+                               order.learner ? MemberRole::kLearner : MemberRole::kJoining, 0,
+                               decided, order.address});
     } else if (order.kind == Kind::kUpdate) {
       Entry(order.node).address = order.address;
-      table.changed = ++decided;
+      table.changed_slot = ++decided;
     } else if (order.kind == Kind::kPromote) {
       GiveVote(order.node);
     } else if (order.kind == Kind::kRemove && is_member) {
-      table.voters_changed = table.changed = ++decided;
+      table.voters_changed_slot = table.changed_slot = ++decided;
       table.former.push_back({Entry(order.node), decided, true});
-      std::erase_if(table.all, [&](const Member& each) { return each.id == order.node; });
-      table.open = !closes;
+      std::erase_if(table.entries, [&](const Member& each) { return each.id == order.node; });
+      table.change_pending = !closes;
     }
-    return table.open ? FakeCluster::Failed(Code::kUnavailable, "not done yet")
-                      : FakeCluster::Ok(table.changed);
+    return table.change_pending ? FakeCluster::Failed(Code::kUnavailable, "not done yet")
+                                : FakeCluster::Ok(table.changed_slot);
   }
 
   static constexpr const char* kClusterKey = "cairn/fake";

@@ -10,10 +10,11 @@ namespace {
 
 class MemberChangeTest : public ::testing::Test {
  protected:
-  using Kind = MemberOrder::Kind;
+  using Kind = MemberChangeRequest::Kind;
 
   /// `step` gets the number of each round, from 1 on. The wait ends after 200 rounds.
-  OperationResult Change(const MemberOrder& order, const std::function<void(int)>& step = nullptr) {
+  OperationResult Change(const MemberChangeRequest& order,
+                         const std::function<void(int)>& step = nullptr) {
     int round = 0;
     const auto goes_on = [&] {
       ++round;
@@ -23,9 +24,9 @@ class MemberChangeTest : public ::testing::Test {
       return round < 200;
     };
     const auto progress = [this](const std::string& words) { said_ += words + "\n"; };
-    ChangeOutcome outcome =
-        ChangeMembers(client_, order, {.progress = progress, .goes_on = goes_on});
-    roll_ = outcome.roll;
+    MemberChangeResult outcome =
+        ChangeMembers(client_, order, {.on_progress = progress, .should_continue = goes_on});
+    roll_ = outcome.membership;
     return outcome.result;
   }
 
@@ -33,7 +34,7 @@ class MemberChangeTest : public ::testing::Test {
   FakeMembers cluster_{&fake_};
   Client client_{fake_.cluster, {}, fake_.MakeEnvironment()};
   std::string said_;
-  Roll roll_;
+  MembershipView roll_;
 };
 
 TEST_F(MemberChangeTest, AnAdditionIsOrderedOnceAndFollowedUntilTheNodeVotes) {
@@ -53,8 +54,8 @@ TEST_F(MemberChangeTest, AnAdditionIsOrderedOnceAndFollowedUntilTheNodeVotes) {
       "waiting for node 4 to run at 127.0.0.1:5004\nnode 4 is catching up: 10 of 1,001 blocks\n");
   ASSERT_EQ(cluster_.orders.size(), 1U);
   EXPECT_EQ(cluster_.orders[0].slot, 1000U) << "a slot from before the order";
-  EXPECT_EQ(roll_.CountServing(), 4U);
-  EXPECT_EQ(roll_.CountSpare(), 1U);
+  EXPECT_EQ(roll_.CountActiveVoters(), 4U);
+  EXPECT_EQ(roll_.CountTolerableFailures(), 1U);
 }
 
 TEST_F(MemberChangeTest, ALearnerIsThereWhenItHasCaughtUpAndCountsNowhere) {
@@ -69,12 +70,12 @@ TEST_F(MemberChangeTest, ALearnerIsThereWhenItHasCaughtUpAndCountsNowhere) {
              });
   EXPECT_EQ(result.value, "node 4 is a learner") << result.message;
   EXPECT_TRUE(Contains(said_, "node 4 is catching up")) << said_;
-  EXPECT_EQ(roll_.CountServing(), 3U);
+  EXPECT_EQ(roll_.CountActiveVoters(), 3U);
 }
 
 TEST_F(MemberChangeTest, ARefusalIsFinalEvenIfItIsUnavailable) {
   cluster_.refusal = api::Answer{
-      Code::kUnavailable, "one at a time", 0, {}, 1, 0, api::ChangeRefusal::kChangeOpen};
+      Code::kUnavailable, "one at a time", 0, {}, 1, 0, api::ChangeRefusal::kChangeInProgress};
   const OperationResult result = Change({.kind = Kind::kRemove, .node = 2});
   EXPECT_EQ(result.code, Code::kUnavailable);
   EXPECT_EQ(result.message, "one at a time");
@@ -88,15 +89,17 @@ TEST_F(MemberChangeTest, ARemovedNodeMayBeSwitchedOffOnlyWhenTheChangeIsClosed) 
   EXPECT_TRUE(Contains(open.message, "Do not switch node 3 off yet")) << open.message;
   EXPECT_EQ(said_, "node 3 must keep running: the change waits for a signed head\n");
 
-  const OperationResult closed = Change({.kind = Kind::kRemove, .node = 3},
-                                        [&](int round) { cluster_.table.open = round < 5; });
+  const OperationResult closed = Change({.kind = Kind::kRemove, .node = 3}, [&](int round) {
+    cluster_.table.change_pending = round < 5;
+  });
   EXPECT_EQ(closed.value, "node 3 may be switched off") << closed.message;
-  EXPECT_FALSE(roll_.table.open);
+  EXPECT_FALSE(roll_.table.change_pending);
   EXPECT_EQ(client_.timeout(), Options{}.timeout);
 }
 
 TEST_F(MemberChangeTest, WithoutAMajorityNothingIsSentAndALostOneLeavesTheOutcomeOpen) {
-  const MemberOrder order{.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4)};
+  const MemberChangeRequest order{
+      .kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4)};
   cluster_.quorum = false;
   EXPECT_EQ(Change(order).code, Code::kUnavailable);
   EXPECT_TRUE(cluster_.orders.empty());
@@ -161,18 +164,18 @@ TEST_F(MemberChangeTest, AReplacementThatWouldCostTheMajorityIsNotSent) {
 TEST_F(MemberChangeTest, ANodeThatIsRemovedWhileItJoinsEndsTheWait) {
   const OperationResult result = Change(
       {.kind = Kind::kAdd, .node = 4, .address = FakeMembers::AddressOf(4)}, [&](int /*round*/) {
-        cluster_.table.all.pop_back();
-        cluster_.table.changed = ++cluster_.decided;
+        cluster_.table.entries.pop_back();
+        cluster_.table.changed_slot = ++cluster_.decided;
       });
   EXPECT_EQ(result.code, Code::kNotFound);
 }
 
 TEST_F(MemberChangeTest, AVoterThatHasLostItsDirectoryIsConnectedAndDoesNotCount) {
   cluster_.wiped = {2};
-  const Roll roll = TakeRoll(client_.StatusOfAll());
+  const MembershipView roll = BuildMembershipView(client_.StatusOfAll());
   EXPECT_TRUE(roll.Find(2)->connected);
-  EXPECT_FALSE(roll.Find(2)->counts);
-  EXPECT_EQ(roll.CountSpare(), 0U);
+  EXPECT_FALSE(roll.Find(2)->is_active_voter);
+  EXPECT_EQ(roll.CountTolerableFailures(), 0U);
 }
 
 }  // namespace

@@ -19,24 +19,26 @@ TEST(OperationTest, WhatIsNoWriteIsAGet) {
 
 TEST(OperationTest, KeysAndValuesAreCheckedForEachOperation) {
   for (Operation operation : {kPut, kDel, kGet}) {
-    EXPECT_TRUE(Check(operation).ok()) << NameOf(operation);
+    EXPECT_TRUE(ValidateOperation(operation).ok()) << NameOf(operation);
     operation.key.clear();
-    EXPECT_EQ(Check(operation).code(), Code::kUsage) << NameOf(operation);
+    EXPECT_EQ(ValidateOperation(operation).code(), Code::kUsage) << NameOf(operation);
   }
-  EXPECT_EQ(Check({Op::kDel, "key", "value"}).code(), Code::kUsage) << "a delete has no value";
-  EXPECT_EQ(Check({Op::kForm, "key", ""}).code(), Code::kDenied);
+  EXPECT_EQ(ValidateOperation({Op::kDel, "key", "value"}).code(), Code::kUsage)
+      << "a delete has no value";
+  EXPECT_EQ(ValidateOperation({Op::kForm, "key", ""}).code(), Code::kDenied);
 }
 
 TEST(OperationTest, AFailureBeforeTheFirstTransmissionSaysThatNothingWasSent) {
-  EXPECT_EQ(Unsent(Status::Ok()), std::nullopt);
-  const auto unsent = Unsent(Status::Usage("the key is empty"));
+  EXPECT_EQ(NotSentError(Status::Ok()), std::nullopt);
+  const auto unsent = NotSentError(Status::Usage("the key is empty"));
   ASSERT_TRUE(unsent.has_value());
   EXPECT_EQ(unsent->code, Code::kUsage);
   EXPECT_EQ(unsent->message, "the key is empty; nothing was sent");
 }
 
 TEST(OperationTest, AResultIsAllThatTheAnswerSays) {
-  const OperationResult result = ResultOf(api::Answer{Code::kFull, "no room", 7, "value", 3});
+  const OperationResult result =
+      ToOperationResult(api::Answer{Code::kFull, "no room", 7, "value", 3});
   EXPECT_FALSE(result.ok());
   EXPECT_EQ(result.message, "no room");
   EXPECT_EQ(result.slot, 7U);
@@ -45,19 +47,19 @@ TEST(OperationTest, AResultIsAllThatTheAnswerSays) {
 }
 
 TEST(OperationTest, AKeyThatIsNotThereIsNamed) {
-  OperationResult missing = Failed(Code::kNotFound, "not found");
-  Explain(kGet, &missing);
+  OperationResult missing = ErrorResult(Code::kNotFound, "not found");
+  SetResultMessage(kGet, &missing);
   EXPECT_EQ(missing.message, "there is no key \"key\"");
-  Explain(kDel, &missing);
+  SetResultMessage(kDel, &missing);
   EXPECT_EQ(missing.message, "there was no key \"key\" to delete");
 }
 
 TEST(OperationTest, SuccessNeedsNoWordsAndOtherFailuresKeepTheirs) {
-  OperationResult result = Failed(Code::kOk, "done");
-  Explain(kPut, &result);
+  OperationResult result = ErrorResult(Code::kOk, "done");
+  SetResultMessage(kPut, &result);
   EXPECT_EQ(result.message, "");
-  result = Failed(Code::kUnavailable, "no majority");
-  Explain(kPut, &result);
+  result = ErrorResult(Code::kUnavailable, "no majority");
+  SetResultMessage(kPut, &result);
   EXPECT_EQ(result.message, "no majority");
 }
 

@@ -41,15 +41,15 @@ class ProofClientTest : public ::testing::Test {
 
   /// Each command of a person is a client of its own.
   template <typename Call>
-  Result<HeadMemory::Met> Ask(const Call& call, chain::Trusted trusted = {}) {
+  Result<HeadStore::CheckedProof> Ask(const Call& call, chain::TrustAnchors trusted = {}) {
     Environment environment = fake_.MakeEnvironment();
     environment.heads_at = directory_.Sub("heads");
     Client client(fake_.cluster, {}, std::move(environment));
     ProofClient proofs(&client, std::move(trusted));
     return call(proofs);
   }
-  Result<HeadMemory::Met> AskHead() {
-    return Ask([](ProofClient& proofs) { return proofs.Head(0); });
+  Result<HeadStore::CheckedProof> AskHead() {
+    return Ask([](ProofClient& proofs) { return proofs.GetHead(0); });
   }
 
   const storage::TempDirectory directory_;
@@ -83,18 +83,18 @@ TEST_F(ProofClientTest, ARewrittenHistoryIsRefusedWithHeadsAndReceipts) {
   EXPECT_EQ(AskHead().status().code(), Code::kIntegrity);
   Show(rewritten, 30);
   const auto receipt =
-      Ask([](ProofClient& proofs) { return proofs.Receipt(api::ReceiptCall{.slot = 25}); });
+      Ask([](ProofClient& proofs) { return proofs.GetReceipt(api::ReceiptCall{.slot = 25}); });
   EXPECT_EQ(receipt.status().code(), Code::kIntegrity);
 }
 
 TEST_F(ProofClientTest, ANodeThatIgnoresTheKeptFileIsReported) {
   Show(Honest(), 30);
-  const Result<HeadMemory::Met> kept = AskHead();
+  const Result<HeadStore::CheckedProof> kept = AskHead();
   ASSERT_TRUE(kept.ok()) << kept.status().message();
   Show(Honest(), 40);
   const Status status =
-      Ask([](ProofClient& proofs) { return proofs.HeadSince(0, 0); },
-          {.cluster_key = "", .kept = std::make_shared<chain::Proven>(kept->proven)})
+      Ask([](ProofClient& proofs) { return proofs.GetHeadSince(0, 0); },
+          {.cluster_key = "", .kept_proof = std::make_shared<chain::VerifiedProof>(kept->verified)})
           .status();
   EXPECT_EQ(status.code(), Code::kIntegrity);
   EXPECT_TRUE(Contains(status.message(), "it was not made after")) << status.message();
@@ -102,7 +102,7 @@ TEST_F(ProofClientTest, ANodeThatIgnoresTheKeptFileIsReported) {
 
 TEST_F(ProofClientTest, TheKeyInTheClusterFileCounts) {
   Show(Honest(), 30);
-  fake_.cluster.cluster_key = chain::OriginOf(Honest().At(5).hash);
+  fake_.cluster.cluster_key = chain::MakeOrigin(Honest().At(5).hash);
   EXPECT_EQ(AskHead().status().code(), Code::kIntegrity);
 }
 
@@ -138,7 +138,7 @@ TEST_F(RenewedClusterTest, AClientConfirmsEachRenewalWithTheKeysBeforeIt) {
   for (int run = 0; run < 2; ++run) {
     const auto head = AskHead();
     ASSERT_TRUE(head.ok()) << head.status().message();
-    EXPECT_TRUE(head->news.ends_with("--accept-recovery " + value)) << head->news;
+    EXPECT_TRUE(head->notices.ends_with("--accept-recovery " + value)) << head->notices;
   }
 }
 

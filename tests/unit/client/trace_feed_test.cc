@@ -9,7 +9,7 @@
 namespace cairn::client {
 namespace {
 
-using News = TraceFeed::News;
+using News = TraceFeed::Update;
 
 /// Nodes that report one more event in each answer.
 class TraceFeedTest : public ::testing::Test {
@@ -25,7 +25,7 @@ class TraceFeedTest : public ::testing::Test {
   int Count(News::Kind kind, int rounds = 10) {
     int count = 0;
     for (int i = 0; i < rounds; ++i) {
-      for (const News& news : feed_.Next()) {
+      for (const News& news : feed_.Poll()) {
         count += news.kind == kind ? 1 : 0;
       }
     }
@@ -41,7 +41,7 @@ class TraceFeedTest : public ::testing::Test {
 };
 
 TEST_F(TraceFeedTest, EachQuestionGoesOnWhereTheLastAnswerEnded) {
-  EXPECT_EQ(Count(News::Kind::kTold, 3), 3);
+  EXPECT_EQ(Count(News::Kind::kEvents, 3), 3);
   ASSERT_EQ(asked_.size(), 3U);
   EXPECT_LT(asked_[0].within, kSecond / 100) << "what was before is not told";
   EXPECT_EQ(asked_[1].after, 101U);
@@ -52,10 +52,10 @@ TEST_F(TraceFeedTest, EachQuestionGoesOnWhereTheLastAnswerEnded) {
 
 TEST_F(TraceFeedTest, ANodeThatComesUpLaterTellsOfItsStart) {
   fake_.nodes[1].up = false;
-  EXPECT_EQ(Count(News::Kind::kTold, 20), 0);
-  EXPECT_EQ(Count(News::Kind::kSilent), 0) << "it has not answered yet";
+  EXPECT_EQ(Count(News::Kind::kEvents, 20), 0);
+  EXPECT_EQ(Count(News::Kind::kUnreachable), 0) << "it has not answered yet";
   fake_.nodes[1].up = true;
-  EXPECT_EQ(Count(News::Kind::kAnswers), 1);
+  EXPECT_EQ(Count(News::Kind::kReachable), 1);
   EXPECT_GT(asked_.at(0).within, kSecond / 2);
 }
 
@@ -63,7 +63,7 @@ TEST_F(TraceFeedTest, ANodeThatReadsTheFirstCallLateLeavesNothingOut) {
   const Micros began = fake_.now;
   constexpr Micros kDelay = 300'000;
   fake_.nodes[1].delay = kDelay;
-  EXPECT_EQ(Count(News::Kind::kAnswers, 30), 1);
+  EXPECT_EQ(Count(News::Kind::kReachable, 30), 1);
   const auto continues = std::ranges::find(asked_, life_, &api::TraceCall::life);
   ASSERT_NE(continues, asked_.end());
   const auto first_used = static_cast<std::size_t>(continues - asked_.begin()) - 1;
@@ -72,25 +72,25 @@ TEST_F(TraceFeedTest, ANodeThatReadsTheFirstCallLateLeavesNothingOut) {
 }
 
 TEST_F(TraceFeedTest, ANodeThatGoesAndComesBackIsNewsOnceEach) {
-  EXPECT_EQ(Count(News::Kind::kAnswers), 1);
+  EXPECT_EQ(Count(News::Kind::kReachable), 1);
   fake_.nodes[1].up = false;
-  EXPECT_EQ(Count(News::Kind::kSilent, 100), 1);
+  EXPECT_EQ(Count(News::Kind::kUnreachable, 100), 1);
   fake_.nodes[1].up = true;
-  EXPECT_EQ(Count(News::Kind::kAnswers, 100), 1);
-  EXPECT_EQ(Count(News::Kind::kSilent, 100), 0);
+  EXPECT_EQ(Count(News::Kind::kReachable, 100), 1);
+  EXPECT_EQ(Count(News::Kind::kUnreachable, 100), 0);
 }
 
 TEST_F(TraceFeedTest, ANodeThatStandsStillIsSilentOnceAndAskedAgain) {
-  EXPECT_EQ(Count(News::Kind::kAnswers), 1);
+  EXPECT_EQ(Count(News::Kind::kReachable), 1);
   fake_.nodes[1].mute = true;
-  EXPECT_EQ(Count(News::Kind::kSilent, 100), 1);
+  EXPECT_EQ(Count(News::Kind::kUnreachable, 100), 1);
   fake_.nodes[1].mute = false;
-  EXPECT_EQ(Count(News::Kind::kAnswers, 100), 1);
+  EXPECT_EQ(Count(News::Kind::kReachable, 100), 1);
 }
 
 TEST_F(TraceFeedTest, ANodeThatRefusesIsNotAskedAgain) {
   fake_.nodes[1].refuses = api::Answer{Code::kUsage, "not you", 0, "", 0};
-  EXPECT_EQ(Count(News::Kind::kRefuses, 100), 1);
+  EXPECT_EQ(Count(News::Kind::kRefused, 100), 1);
 }
 
 }  // namespace

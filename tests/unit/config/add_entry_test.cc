@@ -6,7 +6,7 @@
 #include <string>
 
 #include "config/file_edit.h"
-#include "config/give_keys.h"
+#include "config/init_keys.h"
 #include "tests/unit/storage/temp_directory.h"
 
 namespace cairn::config {
@@ -20,7 +20,7 @@ class AddEntryTest : public ::testing::Test {
 
   void Begin(const std::string& cluster_table) {
     std::ofstream(path_) << cluster_table << kNode;
-    ASSERT_TRUE(GiveKeys(path_).ok());
+    ASSERT_TRUE(InitKeys(path_).ok());
   }
   Status Write(NodeId id, const std::string& host) {
     const Result<PlannedEntry> entry = PlanNodeEntry(LoadCluster(path_).value(), id, host);
@@ -43,15 +43,15 @@ TEST_F(AddEntryTest, ANewNodeGetsFreePortsAndAKeyAndAMovedNodeKeepsBoth) {
   EXPECT_EQ(file.Find(1)->key, before.key);
   EXPECT_EQ(file.Find(2)->client_port, 5003);
   EXPECT_EQ(file.Find(2)->peer_port, 5004);
-  EXPECT_EQ(file.Find(2)->key, keys::LoadKeyFile(KeyFileOfNode(file, 2))->link.public_key);
-  EXPECT_NE(ReadText(path_)->find("client_port = 5001 # ours\r\n"), std::string::npos);
+  EXPECT_EQ(file.Find(2)->key, keys::LoadKeyFile(NodeKeyPath(file, 2))->link.public_key);
+  EXPECT_NE(ReadTextFile(path_)->find("client_port = 5001 # ours\r\n"), std::string::npos);
 }
 
 TEST_F(AddEntryTest, AFileWithoutATableHeaderIsLeftUnchanged) {
   Begin("cluster.name = \"demo\"\r\n");
-  const std::string before = ReadText(path_).value();
+  const std::string before = ReadTextFile(path_).value();
   EXPECT_EQ(Write(2, "db2").code(), Code::kUsage);
-  EXPECT_EQ(ReadText(path_).value(), before);
+  EXPECT_EQ(ReadTextFile(path_).value(), before);
 }
 
 }  // namespace

@@ -43,10 +43,10 @@ class FindClusterFileTest : public ::testing::Test {
                            std::to_string(port) + "\n");
     return Path(folder + "/cluster.toml");
   }
-  std::unique_ptr<DevPresence> RunDev(const std::string& folder, const std::string& started_in,
-                                      bool is_local, int port = 5001) {
+  std::unique_ptr<DevRegistration> RunDev(const std::string& folder, const std::string& started_in,
+                                          bool is_local, int port = 5001) {
     Put(folder, port);
-    return DevPresence::Claim({Path(folder), Path(started_in), is_local}).value();
+    return DevRegistration::Claim({Path(folder), Path(started_in), is_local}).value();
   }
   /// The path, or the error.
   [[nodiscard]] std::string Found() const {
@@ -81,7 +81,7 @@ TEST_F(FindClusterFileTest, ADevIsFoundOnlyWhileItRunsAndHasItsFolderAlone) {
   setenv("XDG_STATE_HOME", "/dev/null", 1);
   auto dev = RunDev("work/cairn-dev", "work", false);
   EXPECT_EQ(Found(), Path("work/cairn-dev/cluster.toml"));
-  EXPECT_EQ(DevPresence::Claim({Path("work/cairn-dev")}).status().code(), Code::kUsage);
+  EXPECT_EQ(DevRegistration::Claim({Path("work/cairn-dev")}).status().code(), Code::kUsage);
   EXPECT_EQ(Found(), Path("work/cairn-dev/cluster.toml"));
   dev.reset();
   EXPECT_TRUE(Found().starts_with("there is no cluster file")) << Found();
@@ -96,7 +96,7 @@ TEST_F(FindClusterFileTest, TheDevOfAnotherScriptIsNamedAndNotUsed) {
 TEST_F(FindClusterFileTest, WhatAnotherUserHasPutIntoAPublicFolderIsNotUsed) {
   constexpr uid_t kNobody = 65534;
   setenv("XDG_STATE_HOME", "/dev/null", 1);
-  const std::string file = Put("work", 5001, kInitMark);
+  const std::string file = Put("work", 5001, kInitMarker);
   const auto dev = RunDev("work/cairn-dev", "work", true);
   if (::geteuid() != 0 || ::chown(file.c_str(), kNobody, kNobody) != 0 ||
       ::chown(Path("work/cairn-dev").c_str(), kNobody, kNobody) != 0) {
@@ -121,25 +121,25 @@ TEST_F(FindClusterFileTest, AClientTakesTheFileOfTheDevThatItWouldReachAnyway) {
   const std::string file = Put("work/data");
   std::filesystem::current_path(Path("work"));
   const auto beside = RunDev("beside", "work", false, 6001);
-  EXPECT_EQ(FindClusterFileToAsk("").value(), file);
+  EXPECT_EQ(FindClusterFileForClient("").value(), file);
   const auto dev = RunDev("dev", "dev", false);
-  EXPECT_EQ(FindClusterFileToAsk("").value(), Path("dev/cluster.toml"));
-  EXPECT_EQ(FindClusterFileToAsk(file).value(), file);
+  EXPECT_EQ(FindClusterFileForClient("").value(), Path("dev/cluster.toml"));
+  EXPECT_EQ(FindClusterFileForClient(file).value(), file);
   EXPECT_EQ(FindClusterFile("").value(), file);
 }
 
 TEST_F(FindClusterFileTest, AClientRefusesTheDevOfAnotherFolderAtThePortsOfItsOwnCluster) {
-  const std::string file = Put("work", 5001, kInitMark);
+  const std::string file = Put("work", 5001, kInitMarker);
   std::filesystem::current_path(Path("work"));
   for (const bool is_local : {true, false}) {
     const auto other = RunDev("other", "other", is_local);
-    const Status refused = FindClusterFileToAsk("").status();
+    const Status refused = FindClusterFileForClient("").status();
     EXPECT_EQ(refused.code(), Code::kUsage);
     EXPECT_NE(refused.message().find(Path("other/cluster.toml")), std::string::npos);
-    EXPECT_EQ(FindClusterFileToAsk(file).value(), file);
+    EXPECT_EQ(FindClusterFileForClient(file).value(), file);
   }
   const auto own = RunDev("work/cairn-dev", "work", false);
-  EXPECT_EQ(FindClusterFileToAsk("").value(), Path("work/cairn-dev/cluster.toml"));
+  EXPECT_EQ(FindClusterFileForClient("").value(), Path("work/cairn-dev/cluster.toml"));
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "config/give_keys.h"
+#include "config/init_keys.h"
 #include "config/own_key.h"
 #include "tests/unit/storage/temp_directory.h"
 
@@ -47,7 +47,7 @@ class KeysTest : public ::testing::Test {
 
 TEST_F(KeysTest, GiveKeysMakesAnOpenClusterUsable) {
   EXPECT_FALSE(LoadCluster(path_).ok());
-  const Result<GivenKeys> given = GiveKeys(path_);
+  const Result<CreatedKeyFiles> given = InitKeys(path_);
   ASSERT_TRUE(given.ok()) << given.status().message();
   const Result<Cluster> cluster = LoadCluster(path_);
   ASSERT_TRUE(cluster.ok()) << cluster.status().message();
@@ -63,13 +63,13 @@ TEST_F(KeysTest, GiveKeysMakesAnOpenClusterUsable) {
   // Comments and order stay.
   EXPECT_NE(Text().find("# three machines\n"), std::string::npos);
   EXPECT_NE(Text().find("id = 2  # the second\nkey = "), std::string::npos);
-  EXPECT_FALSE(GiveKeys(path_).ok());
+  EXPECT_FALSE(InitKeys(path_).ok());
 }
 
 TEST_F(KeysTest, NothingHasChangedWhenKeysCanNotBeGiven) {
   std::filesystem::create_directory(directory_.Sub("keys"));
   std::ofstream(directory_.Sub("keys") + "/node2.key") << "precious";
-  EXPECT_FALSE(GiveKeys(path_).ok());
+  EXPECT_FALSE(InitKeys(path_).ok());
   EXPECT_EQ(Text(), kTwoNodes);
   EXPECT_FALSE(std::filesystem::exists(directory_.Sub("keys") + "/node1.key"));
   std::ifstream kept(directory_.Sub("keys") + "/node2.key");
@@ -77,7 +77,7 @@ TEST_F(KeysTest, NothingHasChangedWhenKeysCanNotBeGiven) {
 }
 
 TEST_F(KeysTest, ANodeNeedsItsOwnKey) {
-  ASSERT_TRUE(GiveKeys(path_).ok());
+  ASSERT_TRUE(InitKeys(path_).ok());
   const Cluster cluster = LoadCluster(path_).value();
   const Result<Cluster> swapped = WithNodeKey(cluster, 1, directory_.Sub("keys") + "/node2.key");
   EXPECT_NE(swapped.status().message().find("is not that of node 1"), std::string::npos);
@@ -93,8 +93,8 @@ TEST_F(KeysTest, ANodeNeedsItsOwnKey) {
 }
 
 TEST_F(KeysTest, MistakesInClientsAreNamedWithTheirLine) {
-  ASSERT_TRUE(GiveKeys(path_).ok());
-  const std::string key = keys::NewLinkKeys().public_key.Text();
+  ASSERT_TRUE(InitKeys(path_).ok());
+  const std::string key = keys::NewLinkKeys().public_key.ToBase64();
   const std::string head = "\n[[client]]\nname = \"bill\"\nkey = \"" + key + "\"\n";
   EXPECT_EQ(ErrorWith(head + "role = \"writer\"\nprefixes = [\"bills/\"]\n"), "");
   EXPECT_NE(ErrorWith(head).find("has no key \"role\""), std::string::npos);
@@ -112,18 +112,18 @@ TEST_F(KeysTest, MistakesInClientsAreNamedWithTheirLine) {
 }
 
 TEST_F(KeysTest, ATokenBelongsToOneClient) {
-  ASSERT_TRUE(GiveKeys(path_).ok());
+  ASSERT_TRUE(InitKeys(path_).ok());
   const std::string token = "token_sha256 = \"" + std::string(64, 'a') + "\"\n";
   std::ofstream(path_, std::ios::app) << token;  // the admin's
-  EXPECT_EQ(LoadCluster(path_)->clients[0].caller.token.Hex(), std::string(64, 'a'));
+  EXPECT_EQ(LoadCluster(path_)->clients[0].caller.token_hash.Hex(), std::string(64, 'a'));
   const std::string other = "\n[[client]]\nname = \"bill\"\nkey = \"" +
-                            keys::NewLinkKeys().public_key.Text() + "\"\nrole = \"reader\"\n";
+                            keys::NewLinkKeys().public_key.ToBase64() + "\"\nrole = \"reader\"\n";
   EXPECT_EQ(ErrorWith(other), "");
   EXPECT_NE(ErrorWith(other + token).find("or token as another client"), std::string::npos);
 }
 
 TEST_F(KeysTest, OverANetworkHttpNeedsKeysAndACertificate) {
-  ASSERT_TRUE(GiveKeys(path_).ok());
+  ASSERT_TRUE(InitKeys(path_).ok());
   std::string text = Text();
   text.insert(text.find("id = 1"), "http_port = 8001\n");
   std::ofstream(path_) << text;

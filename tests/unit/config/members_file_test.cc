@@ -13,8 +13,8 @@ class MembersFileTest : public ::testing::Test {
     file_.path = directory_.Sub("cluster.toml");
     file_.name = "a \"name\" \\ of ours";
     file_.nodes = {NodeAt(1, "db1.example.org"), NodeAt(2, "db2.example.org")};
-    members_.changed = 9;
-    members_.all = {MemberOf(file_.nodes[1]), MemberOf(NodeAt(4, "db4.example.org"))};
+    members_.changed_slot = 9;
+    members_.entries = {ToMember(file_.nodes[1]), ToMember(NodeAt(4, "db4.example.org"))};
   }
 
   static NodeAddress NodeAt(NodeId id, const std::string& host) {
@@ -50,8 +50,8 @@ TEST_F(MembersFileTest, AWrittenFileHasTheMembersAndTheOldSettings) {
   EXPECT_TRUE(read->allow_faults);
   EXPECT_EQ(read->etcd_progress_seconds, 5U);
   ASSERT_EQ(read->nodes.size(), 2U);
-  EXPECT_EQ(MemberOf(read->nodes[0]), members_.all[0]);
-  EXPECT_EQ(MemberOf(read->nodes[1]), members_.all[1]);
+  EXPECT_EQ(ToMember(read->nodes[0]), members_.entries[0]);
+  EXPECT_EQ(ToMember(read->nodes[1]), members_.entries[1]);
   EXPECT_EQ(read->nodes[0].http_urls, file_.nodes[1].http_urls);
   EXPECT_EQ(read->nodes[1].tls.certificate, directory_.Sub("http.pem"));
   EXPECT_EQ(read->nodes[1].tls.key, "/etc/http.key");
@@ -70,10 +70,10 @@ TEST_F(MembersFileTest, AMemberWhoseCertificateIsUnknownDoesNotSpoilTheFile) {
 }
 
 TEST_F(MembersFileTest, TheFileAddsWhatTheTableLacks) {
-  members_.all = {{.id = 1}, MemberOf(file_.nodes[1]), {.id = 3}};
-  members_.all[1].address.host = "moved.example.org";
-  members_.all[1].address.key = {};
-  const std::vector<NodeAddress> nodes = NodesOf(members_, file_);
+  members_.entries = {{.id = 1}, ToMember(file_.nodes[1]), {.id = 3}};
+  members_.entries[1].address.host = "moved.example.org";
+  members_.entries[1].address.key = {};
+  const std::vector<NodeAddress> nodes = ResolveNodes(members_, file_);
   ASSERT_EQ(nodes.size(), 2U);
   EXPECT_EQ(nodes[0].host, "db1.example.org");
   EXPECT_EQ(nodes[1].host, "moved.example.org");

@@ -163,12 +163,12 @@ class RandomMessages {
             Wide(),
             Ballot(),
             Ballot(),
-            {{{1, AnySlot(), 7}, {Wide() | 2U, AnySlot(), replica::kGreatestAge}}, Wide()}}};
+            {{{1, AnySlot(), 7}, {Wide() | 2U, AnySlot(), replica::kMaxLeaseAge}}, Wide()}}};
   }
 
   api::TraceEvent AnyEvent() {
     return {Wide(),
-            api::TraceVerb::kAcceptSync,
+            api::TraceEventType::kAcceptSync,
             Node(),
             Node(),
             Ballot(),
@@ -257,7 +257,8 @@ class RandomMessages {
     report.replica.voters = 2;
     report.replica.removed = 17;
     report.listens = {"db4", 5001, 5101, 8001, 2379, {7}};
-    report.members = {VotersOf({{1, 11}, {3, 13}}), "node 4 to catch up", {{3, 13, 900, 4}}};
+    report.members = {
+        MembersFromIncarnations({{1, 11}, {3, 13}}), "node 4 to catch up", {{3, 13, 900, 4}}};
     report.differences = {"one", "two"};
     report.verified = AnySlot();
     report.sessions = Wide();
@@ -299,7 +300,7 @@ class RandomMessages {
             .stamp = {Wide(), kMaxPlausible - 1, AnySlot()},
             .seen = Seen()};
   }
-  replica::Seen Seen() { return {Wide(), Wide(), Wide(), AnySlot()}; }
+  replica::SeenStamp Seen() { return {Wide(), Wide(), Wide(), AnySlot()}; }
 
   /// Flips one random bit.
   void Flip(std::string& frame) {
@@ -433,7 +434,8 @@ inline auto Fields(const api::ManageCall& m) { return std::tie(m); }
 inline auto Fields(const replica::ForwardWrite& m) { return std::tie(m.token, m.request); }
 inline auto Fields(const replica::AskMemory& m) { return std::tie(m.number); }
 inline auto Fields(const replica::TellMemory& m) {
-  return std::tie(m.number, m.seen.incarnation, m.seen.accused, m.seen.life, m.seen.commits);
+  return std::tie(m.number, m.seen.incarnation, m.seen.suspect_run_id, m.seen.run_id,
+                  m.seen.commits);
 }
 inline auto Fields(const replica::AskHead& m) { return std::tie(m.size, m.kept); }
 inline auto Fields(const replica::Cosigned& m) {
@@ -464,7 +466,7 @@ inline auto Fields(const api::RangeCall& m) {
 }
 inline auto Fields(const api::LeaseCall& m) { return std::tie(m.id, m.renew); }
 inline auto Fields(const api::RangePart& m) {
-  return std::tie(m.entries, m.count, m.next, m.slot, m.revision, m.place, m.compacted);
+  return std::tie(m.entries, m.count, m.next, m.slot, m.revision, m.change_offset, m.compacted);
 }
 inline auto Fields(const api::ChainCall& m) { return std::tie(m.first, m.last); }
 inline auto Fields(const api::FaultCall& m) { return std::tie(m.kind, m.a, m.b, m.ms, m.write); }
@@ -474,7 +476,7 @@ inline auto Fields(const api::Welcome& m) {
 }
 inline auto Fields(const api::StatusReport& m) {
   const api::ReplicaStatus& r = m.replica;
-  std::vector<std::pair<NodeId, std::string>> links;
+  std::vector<std::pair<NodeId, api::LinkState>> links;
   for (const api::LinkStatus& link : m.links) {
     links.emplace_back(link.peer, link.state);
   }
@@ -505,8 +507,8 @@ inline auto Fields(const api::BackupPart& m) {
 inline auto Fields(const api::ProofFile& m) { return std::tie(m.text); }
 inline auto Fields(const api::FaultDone& m) { return std::tie(m.words, m.access); }
 inline auto Fields(const api::TraceEvent& m) {
-  return std::tie(m.time, m.verb, m.to, m.from, m.ballot, m.accepted, m.first, m.slot, m.count,
-                  m.by, m.refusal, m.cut, m.detail);
+  return std::tie(m.time, m.type, m.to, m.from, m.ballot, m.accepted, m.first, m.slot, m.count,
+                  m.accepted_by, m.refusal, m.link_cut, m.detail);
 }
 inline auto Fields(const api::TracePart& m) {
   // All its events are equal.

@@ -26,9 +26,9 @@ class DriverTest : public ::testing::Test {
 
   void SetUp() override {
     auto port = net::Listener::Open({.max_frame_bytes = net::kMaxPeerFrameBytes,
-                                     .most_held = net::kMaxPeerFrameBytes,
-                                     .most_unsent = net::kMaxPeerFrameBytes,
-                                     .most_connections = 16},
+                                     .max_input_bytes = net::kMaxPeerFrameBytes,
+                                     .max_unsent_bytes = net::kMaxPeerFrameBytes,
+                                     .max_connections = 16},
                                     "127.0.0.1", cluster_.nodes[1].peer_port, "peer_port");
     ASSERT_TRUE(port.ok()) << port.status().message();
     port_ = std::move(port).value();
@@ -37,10 +37,10 @@ class DriverTest : public ::testing::Test {
   void Open() {
     memory_ = Recall();
     const storage::Identity& identity = memory_->directory.identity();
-    auto peers = net::PeerNetwork::Open(PeerOptions(cluster_, identity));
+    auto peers = net::PeerNetwork::Open(MakePeerOptions(cluster_, identity));
     ASSERT_TRUE(peers.ok()) << peers.status().message();
     peers_ = std::move(peers).value();
-    auto door = door::ClientDoor::Open(DoorOptions(cluster_, identity));
+    auto door = ports::NativePort::Open(MakeNativePortOptions(cluster_, identity));
     ASSERT_TRUE(door.ok()) << door.status().message();
     door_ = std::move(door).value();
     replica::Options options = replica::DefaultOptions(1, identity.incarnation, {1, 2}, 42);
@@ -73,11 +73,11 @@ class DriverTest : public ::testing::Test {
   void Listen() {
     pollfd item{port_->descriptor(), POLLIN, 0};
     EXPECT_GE(poll(&item, 1, 1), 0);
-    peers_->Look();
-    peers_->Tend();
+    peers_->Poll();
+    peers_->Tick();
     EXPECT_FALSE(peers_->Next());  // it hears how its connections are answered
-    port_->Look();
-    while (port_->Receive() == net::Listener::Next::kMessage) {
+    port_->Poll();
+    while (port_->Receive() == net::Listener::ReceiveResult::kMessage) {
       const auto header = decoder_.Open(port_->body());
       ASSERT_TRUE(header.ok()) << header.status().message();
       while (decoder_.left() > 0) {
@@ -164,7 +164,7 @@ class DriverTest : public ::testing::Test {
   net::PeerDecoder decoder_;
   std::optional<node::DurableState> memory_;
   std::unique_ptr<net::PeerNetwork> peers_;
-  std::unique_ptr<door::Door> door_;
+  std::unique_ptr<ports::ClientPort> door_;
   std::optional<replica::Replica> replica_;
   std::optional<Driver> driver_;
   std::vector<replica::LocalAnswer> answers_;

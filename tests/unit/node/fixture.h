@@ -23,7 +23,7 @@
 #include "base/common/roster.h"
 #include "client/link/client_link.h"
 #include "config/cluster.h"
-#include "config/give_keys.h"
+#include "config/init_keys.h"
 #include "config/own_key.h"
 #include "core/chain/block_format.h"
 #include "node/node.h"
@@ -75,7 +75,7 @@ inline config::Cluster MakeCluster(const storage::TempDirectory& dir, NodeId nod
   if (keys == Keys::kAll) {
     std::filesystem::remove_all(dir.Sub("keys"));
     std::filesystem::remove(dir.Sub("cluster.toml.without-keys"));
-    const auto given = config::GiveKeys(path);
+    const auto given = config::InitKeys(path);
     EXPECT_TRUE(given.ok()) << given.status().message();
   }
   auto cluster = config::LoadCluster(path);
@@ -117,7 +117,7 @@ struct Said {
   std::vector<std::string> restarts;  ///< Why the process would have restarted.
   Slot progress = 0;
 
-  start::StartUpTalk Talk() {
+  start::StartUpCallbacks Talk() {
     return {[this](const std::string& line) {
               const std::lock_guard lock(mutex);
               lines.push_back(line);
@@ -144,9 +144,9 @@ inline std::optional<node::DurableState> Recall(const std::string& directory,
                                                 const config::Cluster& cluster, NodeId node = 1,
                                                 Said* said = nullptr) {
   const auto ignore = [](const auto&...) {};
-  auto memory =
-      start::StartUp(directory, cluster, node,
-                     said != nullptr ? said->Talk() : start::StartUpTalk{ignore, ignore, ignore});
+  auto memory = start::StartUp(
+      directory, cluster, node,
+      said != nullptr ? said->Talk() : start::StartUpCallbacks{ignore, ignore, ignore});
   EXPECT_TRUE(memory.ok()) << memory.status().message();
   if (!memory.ok()) {
     return std::nullopt;

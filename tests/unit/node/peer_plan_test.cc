@@ -14,10 +14,10 @@ class PeerPlanTest : public ::testing::Test {
     for (NodeId id = 1; id <= 3; ++id) {
       file_.nodes.push_back(
           {.id = id, .host = "old", .client_port = 5000, .peer_port = 5100, .key = Key(id)});
-      table_.all.push_back(config::MemberOf(file_.nodes.back()));
-      table_.all.back().incarnation = 100 + id;
+      table_.entries.push_back(config::ToMember(file_.nodes.back()));
+      table_.entries.back().incarnation = 100 + id;
     }
-    table_.changed = 1;
+    table_.changed_slot = 1;
   }
   static keys::PublicKey Key(NodeId number) {
     keys::PublicKey key;
@@ -29,20 +29,20 @@ class PeerPlanTest : public ::testing::Test {
   }
   /// `more`: contacts beside the other members.
   PeerPlan Plan(Incarnation incarnation = 101, const std::vector<Member>& more = {}) {
-    replica::Contacts contacts{1, table_, {table_.all.begin() + 1, table_.all.end()}};
+    replica::Contacts contacts{1, table_, {table_.entries.begin() + 1, table_.entries.end()}};
     contacts.peers.insert(contacts.peers.end(), more.begin(), more.end());
     contacts.updated = updated_;
     return PlanPeers(contacts, file_, 1, incarnation);
   }
   Member RemoveNode3() {
-    table_.former.push_back({table_.all.back(), 9, true});
-    table_.all.pop_back();
-    table_.changed = table_.voters_changed = 9;
+    table_.former.push_back({table_.entries.back(), 9, true});
+    table_.entries.pop_back();
+    table_.changed_slot = table_.voters_changed_slot = 9;
     return table_.former.back().member;
   }
   std::string Differences() {
     std::string all;
-    for (const std::string& sentence : DifferencesOf(table_, file_, 1)) {
+    for (const std::string& sentence : DescribeFileDifferences(table_, file_, 1)) {
       all += sentence.substr(0, sentence.find(':')) + "|";
     }
     return all;
@@ -57,14 +57,14 @@ TEST_F(PeerPlanTest, OnlyTheFileCountsForANodeThatNoCommandHasTouched) {
   file_.nodes[1].host = "proxy";
   file_.nodes[2].key = Key(7);
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "proxy", 2), Way(3, "old", 7)}));
-  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(3)));
+  EXPECT_FALSE(CollectNodeKeys(table_, file_).contains(Key(3)));
   file_.nodes.pop_back();
   EXPECT_EQ(Plan().peers.back(), Way(3, "old", 3));
 }
 
 TEST_F(PeerPlanTest, TheAddressThatACommandHasRecordedComesBeforeTheFiles) {
   file_.cluster_key = "cairn/key";
-  table_.all[1].admitted = 1;
+  table_.entries[1].added_slot = 1;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_EQ(Differences(), "");
   file_.nodes[1].host = "new";
@@ -72,11 +72,11 @@ TEST_F(PeerPlanTest, TheAddressThatACommandHasRecordedComesBeforeTheFiles) {
 }
 
 TEST_F(PeerPlanTest, AnUndecidedUpdateComesLastAndOnce) {
-  updated_ = {table_.all[1]};
+  updated_ = {table_.entries[1]};
   updated_[0].address.host = "new";
   updated_[0].address.key = Key(7).bytes;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3), Way(2, "new", 7)}));
-  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(7))) << "it is no admin yet";
+  EXPECT_FALSE(CollectNodeKeys(table_, file_).contains(Key(7))) << "it is no admin yet";
   updated_[0].address.key = {};
   EXPECT_EQ(Plan().peers.back(), Way(2, "new", 2));
   file_.nodes[1].host = "new";
@@ -84,35 +84,35 @@ TEST_F(PeerPlanTest, AnUndecidedUpdateComesLastAndOnce) {
 }
 
 TEST_F(PeerPlanTest, AKeyOfTheFileIsAdmittedUntilTheTableRetiresIt) {
-  table_.all[1].admitted = 1;
-  table_.all[1].address.key = Key(7).bytes;
+  table_.entries[1].added_slot = 1;
+  table_.entries[1].address.key = Key(7).bytes;
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 7), Way(3, "old", 3), Way(2, "old", 2)}));
-  EXPECT_TRUE(NodeKeysOf(table_, file_).contains(Key(2)));
-  table_.former.push_back({config::MemberOf(file_.nodes[1]), 9, false});
+  EXPECT_TRUE(CollectNodeKeys(table_, file_).contains(Key(2)));
+  table_.former.push_back({config::ToMember(file_.nodes[1]), 9, false});
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 7), Way(3, "old", 3)}));
-  EXPECT_EQ(NodeKeysOf(table_, file_),
+  EXPECT_EQ(CollectNodeKeys(table_, file_),
             (std::map<keys::PublicKey, NodeId>{{Key(1), 1}, {Key(3), 3}, {Key(7), 2}}));
 }
 
 TEST_F(PeerPlanTest, AnEntryWithoutAKeyTakesTheFiles) {
-  table_.all[2].address.key = {};
+  table_.entries[2].address.key = {};
   EXPECT_EQ(Plan().peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_EQ(Differences(), "the chain has no key of node 3|");
 }
 
 TEST_F(PeerPlanTest, ARemovedVoterIsAPeerUntilTheChangeIsDone) {
   const Member removed = RemoveNode3();
-  table_.open = true;
+  table_.change_pending = true;
   EXPECT_EQ(Plan(101, {removed}).peers, (std::vector{Way(2, "old", 2), Way(3, "old", 3)}));
   EXPECT_TRUE(Plan(101, {removed}).former.empty());
-  table_.open = false;
+  table_.change_pending = false;
   const PeerPlan done = Plan();
   EXPECT_EQ(done.peers, std::vector{Way(2, "old", 2)});
   ASSERT_EQ(done.former.size(), 1U);
   EXPECT_EQ(done.former[0].address, Way(3, "old", 3));
   EXPECT_EQ(done.former[0].incarnation, 103U);
   EXPECT_EQ(done.former[0].until, 9U);
-  EXPECT_FALSE(NodeKeysOf(table_, file_).contains(Key(3)));
+  EXPECT_FALSE(CollectNodeKeys(table_, file_).contains(Key(3)));
 }
 
 TEST_F(PeerPlanTest, ANodeThatCatchesUpKeepsTheNodesOfItsFile) {
@@ -124,7 +124,7 @@ TEST_F(PeerPlanTest, ANodeThatCatchesUpKeepsTheNodesOfItsFile) {
 }
 
 TEST_F(PeerPlanTest, ANodeThatOnlyTheFileNamesIsAdmittedAndNotDialled) {
-  table_.all.pop_back();
+  table_.entries.pop_back();
   EXPECT_EQ(Plan().peers, (std::vector<net::PeerAddress>{Way(2, "old", 2), {3, "", 0, Key(3)}}));
   EXPECT_EQ(Differences(), "node 3 is in the cluster file, but is not a member|");
 }
@@ -148,7 +148,7 @@ TEST_F(PeerPlanTest, EachDifferenceIsASentence) {
             "(client_port 5000, peer_port 5100)|node 2 is a member, and was not in the cluster "
             "file when this node read it|"
             "node 3 was removed at slot 9, and was in the cluster file when this node read it|");
-  table_.changed = 0;
+  table_.changed_slot = 0;
   EXPECT_EQ(Differences(), "") << "the chain has no table";
 }
 

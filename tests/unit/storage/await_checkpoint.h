@@ -10,9 +10,9 @@
 
 namespace cairn::storage {
 
-inline CheckpointTaker::Taken AwaitCheckpoint(CheckpointTaker* taker) {
+inline CheckpointTaker::FileResult AwaitCheckpoint(CheckpointTaker* taker) {
   for (;;) {
-    if (std::optional<CheckpointTaker::Taken> taken = taker->Poll()) {
+    if (std::optional<CheckpointTaker::FileResult> taken = taker->Poll()) {
       return *std::move(taken);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(1));

@@ -24,7 +24,7 @@ class BaseStage : public ::testing::Test {
 
   explicit BaseStage(NodeId nodes = 3) : cluster_(node::testing::MakeCluster(dir_, nodes)) {
     node::testing::ChainMaker maker(path_, cluster_);
-    maker.Add({VersionRequest(kSecondVersion)});
+    maker.Add({MakeVersionRequest(kSecondVersion)});
     kv::RandomRequests random(5);
     random.compactions = false;
     while (maker.tip() < kTip) {
@@ -63,8 +63,8 @@ class BaseStage : public ::testing::Test {
   /// Makes the slot that the node has applied its base.
   void Prune(node::DurableState* node) const {
     CheckpointTaker taker(path_, node->machine->applied(), node->state.get(), node->ledger.get(),
-                          node->history->Levels());
-    const CheckpointTaker::Taken file = AwaitCheckpoint(&taker);
+                          node->history->LevelReader());
+    const CheckpointTaker::FileResult file = AwaitCheckpoint(&taker);
     ASSERT_TRUE(file.ok()) << file.status().message();
     ASSERT_TRUE(MoveBase(file.value(), node->ledger.get(), node->base.get()).ok());
     ASSERT_TRUE(node->ledger->AwaitReclaim().ok());
@@ -90,14 +90,14 @@ class BaseStage : public ::testing::Test {
   static std::map<std::string, std::string> RowsOf(const kv::TableView& table, Slot base) {
     std::map<std::string, std::string> rows;
     table.Scan("", "", [&](std::string_view key, std::string_view value) {
-      if (!key.starts_with('e') || key >= kv::Effects::RowKey(base + 1)) {
+      if (!key.starts_with('e') || key >= kv::EffectsRecorder::RowKey(base + 1)) {
         rows.emplace(key, value);
       }
       return true;
     });
     return rows;
   }
-  [[nodiscard]] chain::ReadLevel Levels() const {
+  [[nodiscard]] chain::LevelReader Levels() const {
     std::vector<std::vector<Hash>> levels(2);
     chain::HistoryTree tree;
     for (const BlockPtr& block : chain_) {

@@ -39,7 +39,7 @@ inline void MoveToBlockFile(const std::string& directory, std::uint32_t file,
 inline void PlaceValues(const std::string& directory, std::size_t least_bytes) {
   const std::unique_ptr<State> state = State::Open(directory, {}).value();
   std::map<std::string, std::string> rows = {{"a", state->Get("a").value()}};
-  rows["a"].front() = kv::kTableVersionWithPlaces;
+  rows["a"].front() = kv::kTableVersionWithPlacedValues;
   kv::ScanEntries(*state, "", "", [&](const kv::EntryView& entry) {
     std::string_view value;
     kv::RecordHead head = kv::DecodeRecord(entry.record, &value);

@@ -16,26 +16,27 @@ namespace cairn::replica {
 class Era {
  public:
   /// How long after its start an empty node waits for a peer that has a leader.
-  static constexpr Micros kListenFor = kSecond;
+  static constexpr Micros kStartupWait = kSecond;
 
-  Era(const Hash& hash, Micros now) : hash_(hash), listens_until_(now + kListenFor) {}
+  Era(const Hash& hash, Micros now) : hash_(hash), wait_until_(now + kStartupWait) {}
 
   enum class Verdict {
-    kHeed,
-    kTaken,   ///< Accept the message; this node has just adopted the sender's era.
-    kIgnore,  ///< The sender or this node has no era yet.
-    kOther,
+    kAccept,
+    kAdopted,  ///< Accept the message; this node has just adopted the sender's era.
+    kIgnore,   ///< The sender or this node has no era yet.
+    kOtherEra,
   };
   /// `is_empty` means that this node has only the genesis block. `sender_has_leader` comes from the
   /// sender's last accepted heartbeat.
-  [[nodiscard]] Verdict Judge(const Inbound& inbound, bool is_empty, bool led, Micros now);
+  [[nodiscard]] Verdict Check(const Inbound& inbound, bool is_empty, bool sender_has_leader,
+                              Micros now);
 
   [[nodiscard]] const Hash& hash() const { return hash_; }
 
  private:
   Hash hash_;
-  Micros listens_until_;
-  bool has_heard_one_ = false;  // A peer has sent a nonzero era.
+  Micros wait_until_;
+  bool has_seen_era_ = false;  // A peer has sent a nonzero era.
 };
 
 }  // namespace cairn::replica

@@ -26,7 +26,7 @@ namespace cairn::replica {
 
 class LeaseClock {
  public:
-  void Forget() {
+  void Clear() {
     ages_.clear();
     scans_.clear();
   }
@@ -37,12 +37,12 @@ class LeaseClock {
   }
   /// Restarts the TTL of leases whose proposed revoke was dropped. A revoke for which `is_sealed`
   /// is true may still be decided, so its lease stays expired.
-  void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed);
+  void WithdrawRevokes(const std::function<bool(api::LeaseId)>& is_sealed);
   /// Scans the next part of the leases, starts the TTL of new ones, and returns the expired ones
   /// until their count plus their keys reaches `budget`. A lease is returned once, and counts as
   /// gone from then on. Requires, unless `budget` is 0: this node leads and knows the ages.
-  [[nodiscard]] std::vector<api::LeaseEnd> Look(const kv::Leases& leases, Micros now,
-                                                std::size_t most);
+  [[nodiscard]] std::vector<api::LeaseRevoke> CollectExpired(const kv::Leases& leases, Micros now,
+                                                             std::size_t budget);
   /// Answers a confirmed call, renewing the lease if asked. Returns the matching unexpired leases.
   [[nodiscard]] std::vector<api::LeaseState> Answer(const api::LeaseCall& call,
                                                     const kv::Leases& leases, Micros now);
@@ -51,19 +51,19 @@ class LeaseClock {
   void Renew(api::LeaseId id, Micros now);
   /// Overwrites the lease's age. Requires: `now` is at least that age.
   void Set(const LeaseAge& lease, Micros now);
-  void Credit(api::LeaseId id, Micros time, Micros now);
+  void ReduceAge(api::LeaseId id, Micros time, Micros now);
   /// Returns the known ages from the id `from` on, as many as fit into a message.
   [[nodiscard]] AgePage Page(api::LeaseId from, Micros now) const;
 
  private:
   struct Age {
     Slot granted = 0;
-    Micros since = 0;
-    std::uint64_t ended_in = 0;  // The term in which this node proposed a revoke; 0 if none.
+    Micros renewed_at = 0;
+    std::uint64_t revoked_in_term = 0;  // The term in which this node proposed a revoke; 0 if none.
 
     /// Resets the entry if it belongs to another grant, because an id may be granted again.
-    Age& For(const kv::Leases::Lease& lease, Micros now);
-    [[nodiscard]] Micros At(Micros now) const { return now > since ? now - since : 0; }
+    Age& InitFor(const kv::Leases::Lease& lease, Micros now);
+    [[nodiscard]] Micros At(Micros now) const { return now > renewed_at ? now - renewed_at : 0; }
   };
 
   /// The result of a scan by CollectExpired. Repeating it before `due` would only advance next_id_.
@@ -74,16 +74,16 @@ class LeaseClock {
 
   /// Discards scans_ if the lease time has gone back, because a renewal can then bring a deadline
   /// forward.
-  void NoteTime(Micros now);
+  void ObserveTime(Micros now);
   /// Updates scans_ for the leases that were granted or revoked, or discards it if there are many.
-  void NoteChanges(const kv::Leases& leases, Micros now);
+  void ApplyChanges(const kv::Leases& leases, Micros now);
 
   std::map<api::LeaseId, Scan> scans_;  // By the id at which the scan began.
   std::uint64_t generation_ = 0;        // Leases::generation() when scans_ was last updated.
-  Micros latest_ = 0;                   // The greatest lease time so far.
+  Micros max_time_ = 0;                 // The greatest lease time so far.
   std::map<api::LeaseId, Age> ages_;
-  api::LeaseId next_ = 0;   // Where the next scan begins.
-  std::uint64_t term_ = 1;  // Counts this node's terms as leader.
+  api::LeaseId next_id_ = 0;  // Where the next scan begins.
+  std::uint64_t term_ = 1;    // Counts this node's terms as leader.
 };
 
 }  // namespace cairn::replica

@@ -12,10 +12,10 @@
 namespace cairn::replica {
 
 /// These limits keep the work for one message to a few milliseconds.
-inline constexpr std::size_t kMostAges = 8192;
-inline constexpr std::size_t kMostRenewals = 2000;
+inline constexpr std::size_t kMaxAgesPerPage = 8192;
+inline constexpr std::size_t kMaxRenewalsPerProbe = 2000;
 /// Ages are capped at the longest TTL, beyond which they make no difference.
-inline constexpr Micros kGreatestAge = api::kMaxLeaseSeconds * kSecond;
+inline constexpr Micros kMaxLeaseAge = api::kMaxLeaseSeconds * kSecond;
 
 struct LeaseAge {
   api::LeaseId id = 0;

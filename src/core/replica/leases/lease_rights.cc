@@ -12,19 +12,19 @@
 namespace cairn::replica {
 namespace {
 
-bool IsLimitedEnd(const Request& request) {
+bool IsRestrictedRevoke(const Request& request) {
   return request.op == Op::kRevoke && request.own_leases;
 }
 
 /// The keys that requests may attach to leases when they are applied.
-class Attachments {
+class PendingAttachments {
  public:
   void Add(const Request& request) {
     if (!api::IsTransaction(request.op)) {
       return;
     }
     const auto transaction = api::DecodeTransaction(request.value, api::OmitValue);
-    const auto note = [&](const api::TxnOperation& operation) {
+    const auto record = [&](const api::TxnOperation& operation) {
       if (const auto* put = std::get_if<api::TxnPut>(&operation);
           put != nullptr && put->lease != 0) {
         keys_[{put->lease, request.own_leases ? request.author : Author{}}].push_back(put->key);
@@ -32,7 +32,7 @@ class Attachments {
       return false;
     };
     if (transaction.ok()) {
-      (void)api::AnyOperation(transaction.value(), note);
+      (void)api::AnyOperation(transaction.value(), record);
     }
   }
 
@@ -52,7 +52,7 @@ class Attachments {
 };
 
 /// `caller` is null for an unknown client. The error names no key, which the caller may not see.
-Status MayDelete(const api::Caller* caller, const std::vector<std::string>& keys) {
+Status CheckMayDelete(const api::Caller* caller, const std::vector<std::string>& keys) {
   if (caller == nullptr) {
     return keys.empty()
                ? Status::Ok()
@@ -83,45 +83,46 @@ void LeaseRights::SetCallers(const std::vector<api::Caller>& callers) {
   }
 }
 
-std::vector<LeaseRights::Refused> LeaseRights::Sift(std::vector<Request>* batch,
-                                                    const paxos::Log& log,
-                                                    const kv::StateMachine& machine) const {
-  std::vector<Refused> refused;
-  if (callers_.empty() || std::ranges::none_of(*batch, IsLimitedEnd)) {
-    return refused;
+std::vector<LeaseRights::Denial> LeaseRights::RemoveDenied(std::vector<Request>* batch,
+                                                           const paxos::Log& log,
+                                                           const kv::StateMachine& machine) const {
+  std::vector<Denial> denials;
+  if (callers_.empty() || std::ranges::none_of(*batch, IsRestrictedRevoke)) {
+    return denials;
   }
-  Attachments ahead;
+  PendingAttachments pending;
   for (Slot slot = machine.applied() + 1; slot <= log.tip(); ++slot) {
     const BlockPtr block = log.At(slot);
     CAIRN_CHECK(block != nullptr, "a block is in memory until it is applied");
     for (const Request& request : block->requests) {
-      ahead.Add(request);
+      pending.Add(request);
     }
   }
-  const auto judge = [&](const Request& end) {
-    const api::LeaseId id = api::DecodeRevoke(end.value).value().id;
-    const auto known = callers_.find(end.author);
+  const auto check = [&](const Request& revoke) {
+    const api::LeaseId id = api::DecodeRevoke(revoke.value).value().id;
+    const auto known = callers_.find(revoke.author);
     const api::Caller* const caller = known == callers_.end() ? nullptr : &known->second;
     std::vector<std::string> keys;
-    if (machine.leases().IsFor(end, id) && (caller == nullptr || caller->is_limited())) {
-      if (auto key = machine.leases().KeyOutside(
+    if (machine.leases().IsUsableBy(revoke, id) && (caller == nullptr || caller->is_limited())) {
+      if (auto key = machine.leases().FindKeyOutside(
               id, caller == nullptr ? std::vector<std::string>() : caller->prefixes,
               machine.store())) {
         keys.push_back(*std::move(key));
       }
     }
-    ahead.AppendTo(&keys, id, end.author);
-    return MayDelete(caller, keys);
+    pending.AppendTo(&keys, id, revoke.author);
+    return CheckMayDelete(caller, keys);
   };
   for (Request& request : std::exchange(*batch, {})) {
-    if (Status allowed = IsLimitedEnd(request) ? judge(request) : Status::Ok(); allowed.ok()) {
-      ahead.Add(request);
+    if (Status allowed = IsRestrictedRevoke(request) ? check(request) : Status::Ok();
+        allowed.ok()) {
+      pending.Add(request);
       batch->push_back(std::move(request));
     } else {
-      refused.push_back({std::move(request), std::move(allowed)});
+      denials.push_back({std::move(request), std::move(allowed)});
     }
   }
-  return refused;
+  return denials;
 }
 
 }  // namespace cairn::replica

@@ -23,15 +23,15 @@ class LeaseRights {
   /// Sets the clients of the cluster file. With no clients, every revoke is allowed.
   void SetCallers(const std::vector<api::Caller>& callers);
 
-  struct Refused {
+  struct Denial {
     Request request;
-    Status why;
+    Status status;
   };
   /// Removes from the batch, and returns, the revokes that could delete a key outside their
   /// author's prefixes. The batch is for the block after the tip. An unapplied put counts whether
   /// or not its condition will hold.
-  [[nodiscard]] std::vector<Refused> Sift(std::vector<Request>* batch, const paxos::Log& log,
-                                          const kv::StateMachine& machine) const;
+  [[nodiscard]] std::vector<Denial> RemoveDenied(std::vector<Request>* batch, const paxos::Log& log,
+                                                 const kv::StateMachine& machine) const;
 
  private:
   std::map<Author, api::Caller> callers_;

@@ -62,82 +62,84 @@ class LeaseTimes {
   /// node leads with the support of a quorum.
   void Tick(bool supported);
   /// Takes the steps that the events of this turn have made possible.
-  void Run();
+  void MakeProgress();
   void OnStopLeading();
 
   /// Whether this node leads and knows the ages.
-  [[nodiscard]] bool Serves() const { return core_.leader && serves_; }
+  [[nodiscard]] bool IsServing() const { return core_.leader && is_serving_; }
   /// Like LeaseClock::CollectExpired, but returns no leases unless IsServing().
-  [[nodiscard]] std::vector<api::LeaseEnd> Look(std::size_t most);
+  [[nodiscard]] std::vector<api::LeaseRevoke> CollectExpired(std::size_t budget);
   /// Like LeaseClock::Answer. Requires: IsServing().
   [[nodiscard]] std::vector<api::LeaseState> Answer(const api::LeaseCall& call);
-  void Withdraw(const std::function<bool(api::LeaseId)>& is_sealed) { clock_.Withdraw(is_sealed); }
+  void WithdrawRevokes(const std::function<bool(api::LeaseId)>& is_sealed) {
+    clock_.WithdrawRevokes(is_sealed);
+  }
 
   /// L2: renews the leases. Call it before confirming their keep-alives in the promised ballot.
   void Vouch(std::span<const api::LeaseId> renewed);
   void OnAskAges(NodeId from, const AskAges& ask);
-  void OnTellAges(NodeId from, Incarnation incarnation, const TellAges& told);
+  void OnTellAges(NodeId from, Incarnation incarnation, const TellAges& reply);
 
  private:
   /// The open query for one page: from a leader to all nodes, or from a follower to its leader.
-  struct Question {
+  struct Query {
     AskAges ask = {};
     Micros asked_at = 0;
-    Micros again_at = 0;
-    Micros pause = 0;
+    Micros retry_at = 0;
+    Micros retry_interval = 0;
     std::set<NodeId> awaited = {};            // L3: the nodes that are expected to answer
     std::map<NodeId, TellAges> answers = {};  // L3
-    Micros enough_at = ~Micros{0};            // L3: when a quorum had answered
+    Micros quorum_at = ~Micros{0};            // L3: when a quorum had answered
     std::set<api::LeaseId> renewed = {};      // L4: leases kept alive since the query
   };
   /// The leader whose ages a follower has, or asks for.
   struct Source {
     Ballot ballot = {};
-    Slot decided = 0;   // The follower applies this slot first, so that it knows the leases.
-    Micros heard = 0;   // When a reference heartbeat arrived.
-    Micros sent = 0;    // When that heartbeat was sent, by the leader's clock.
-    bool done = false;  // All pages have arrived.
+    Slot decided = 0;     // The follower applies this slot first, so that it knows the leases.
+    Micros heard_at = 0;  // When a reference heartbeat arrived.
+    Micros sent_at = 0;   // When that heartbeat was sent, by the leader's clock.
+    bool done = false;    // All pages have arrived.
   };
 
-  [[nodiscard]] bool IsShared() const { return core_.machine->version() >= kSecondVersion; }
+  [[nodiscard]] bool SharesAges() const { return core_.machine->version() >= kSecondVersion; }
   void CheckAdmission();
   void CheckVoters();
-  [[nodiscard]] TellAges Tell(const AskAges& ask) const;
-  void Ask(const Ballot& ballot, api::LeaseId from);
+  [[nodiscard]] TellAges MakeReply(const AskAges& ask) const;
+  void BeginQuery(const Ballot& ballot, api::LeaseId from);
   /// Sets each lease of the open query to the greatest age that `quorum_size` pages reach. Returns
   /// the id at which the next query begins, or 0 if no lease is left.
-  api::LeaseId TakeAges(const std::vector<const AgePage*>& pages, std::size_t enough);
+  api::LeaseId AdoptAges(const std::vector<const AgePage*>& pages, std::size_t quorum_size);
 
   // A new leader (L3).
-  void BeginToServe();
-  void Gather();
-  bool HasEnough();
-  api::LeaseId Merge();
+  void StartServing();
+  void GatherAges();
+  bool HasEnoughAnswers();
+  api::LeaseId MergeAnswers();
 
   // A follower (L4).
   /// Queries the leader if necessary. Returns whether the lease time may run.
-  bool Follow();
+  bool SyncWithLeader();
   void AskLeader(api::LeaseId from);
-  void TakePage(const AgePage& page);
+  void AdoptPage(const AgePage& page);
 
   Core& core_;
   LeaseClock clock_;
-  Micros time_ = kGreatestAge;       // The lease time; starts high enough to subtract any age.
-  Micros led_until_ = kGreatestAge;  // The lease time at the last sign of a working leader.
+  Micros time_ = kMaxLeaseAge;           // The lease time; starts high enough to subtract any age.
+  Micros last_led_time_ = kMaxLeaseAge;  // The lease time at the last sign of a working leader.
   Micros advanced_at_;
   Slot voters_changed_;  // L7: the last value seen.
-  bool runs_ = true;
-  bool serves_ = false;
+  bool is_running_ = true;
+  bool is_serving_ = false;
   bool admitted_ = false;
   Ballot covers_;
   Ballot vouched_;
   // Leases whose age was set since the clock was last read. Their message may have arrived after
   // that reading, so the next clock step must not age them.
   std::vector<api::LeaseId> just_set_;
-  std::optional<Question> question_;
+  std::optional<Query> query_;
   std::optional<Source> source_;
-  std::optional<AskAges> asked_;     // Held until this node has accepted that leader's log.
-  std::map<NodeId, AskAges> early_;  // From followers; held until this leader serves.
+  std::optional<AskAges> leader_query_;  // Held until this node has accepted that leader's log.
+  std::map<NodeId, AskAges> deferred_queries_;  // From followers; held until this leader serves.
 };
 
 }  // namespace cairn::replica

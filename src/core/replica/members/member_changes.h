@@ -41,11 +41,12 @@ class MemberChanges {
   struct Step {
     std::optional<api::Answer> answer = {};
     std::optional<Request> record = {};  ///< To be sealed alone, as the next block.
-    bool hands_over = false;             ///< Another node must lead first.
+    bool needs_handover = false;         ///< Another node must lead first.
   };
   /// Returns the next step for an admin call, and must be called each turn until that step is an
   /// answer. Requires: this node leads, and the call changes members.
-  [[nodiscard]] Step Pursue(const api::ManageCall& call, const Author& author, Micros since);
+  [[nodiscard]] Step HandleCall(const api::ManageCall& call, const Author& author,
+                                Micros arrived_at);
 
   /// Whether a change is open, or a node is joining.
   [[nodiscard]] bool HasWork() const;
@@ -59,18 +60,19 @@ class MemberChanges {
   /// Whether a block that names members waits to be decided or applied.
   [[nodiscard]] bool InFlight() const;
   /// Whether the leader has briefly stopped sealing writes, so that a slow node can catch up.
-  [[nodiscard]] bool HoldsBlocks() const { return core_.now < holds_until_; }
+  [[nodiscard]] bool IsPausingWrites() const { return core_.now < pause_until_; }
   /// Describes what the current change waits for (api::MembersStatus::waits); empty if none.
-  [[nodiscard]] std::string Waits() const;
+  [[nodiscard]] std::string DescribeWait() const;
 
  private:
   [[nodiscard]] Step Add(const api::ManageCall& call, const Author& author) const;
-  [[nodiscard]] Step Promote(const api::ManageCall& call, const Author& author, Micros since) const;
+  [[nodiscard]] Step Promote(const api::ManageCall& call, const Author& author,
+                             Micros arrived_at) const;
   [[nodiscard]] Step Update(const api::ManageCall& call, const Author& author) const;
   [[nodiscard]] Step Remove(const api::ManageCall& call, const Author& author);
   [[nodiscard]] Step RemoveVoter(const Members& after, NodeId node, const Author& author);
   /// Refuses a call because another change is open.
-  [[nodiscard]] Step Busy() const;
+  [[nodiscard]] Step RefuseAsBusy() const;
 
   /// Returns the connected voters whose cluster files lack the cluster key.
   [[nodiscard]] std::vector<NodeId> VotersWithoutKey() const;
@@ -79,23 +81,23 @@ class MemberChanges {
   /// Whether the node has accepted this leader's log to within `slack` blocks of the decided slot.
   [[nodiscard]] bool HasLog(NodeId node, Slot slack) const;
   /// Whether the member is close enough that a pause in the writes would let it catch up.
-  [[nodiscard]] bool IsNear(NodeId node) const;
+  [[nodiscard]] bool IsNearlyCaughtUp(NodeId node) const;
   /// R12: whether `added` (unless 0) and a quorum of `after` are connected and have the log.
-  [[nodiscard]] bool HaveLog(const Members& after, NodeId added) const;
+  [[nodiscard]] bool QuorumHasLog(const Members& after, NodeId added) const;
   /// Returns QuorumHasLog. If that is false, prompts the voters and may pause the writes. Requires:
   /// `added` is 0 or nearly caught up.
-  [[nodiscard]] bool MakeReady(const Members& after, NodeId added);
+  [[nodiscard]] bool EnsureQuorumHasLog(const Members& after, NodeId added);
   /// Prompts voters to repeat an Accepted that may have been lost.
-  void AskAgain(const Members& after);
+  void RequestAccepted(const Members& after);
   /// Returns the decided table with the node as a voter in its current incarnation.
   [[nodiscard]] Members WithVote(NodeId node) const;
 
   Core& core_;
   const Heads& heads_;
   const LeaseTimes& leases_;
-  Micros holds_until_ = 0;
-  Micros next_hold_ = 0;
-  Micros next_question_ = 0;
+  Micros pause_until_ = 0;
+  Micros next_pause_at_ = 0;
+  Micros next_request_at_ = 0;
 };
 
 }  // namespace cairn::replica

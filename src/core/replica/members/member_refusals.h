@@ -16,19 +16,19 @@ namespace cairn::replica {
 [[nodiscard]] std::string ClientAddressOf(const MemberAddress& address);
 
 /// Returns a refusal, or nullopt if the node can be added or was already added as requested.
-[[nodiscard]] std::optional<api::Answer> RefuseToAdd(const Members& table,
+[[nodiscard]] std::optional<api::Answer> ValidateAdd(const Members& table,
                                                      const api::ManageCall& call);
 /// Returns a refusal, or nullopt if the call's node may use the requested address and key.
-[[nodiscard]] std::optional<api::Answer> RefuseAddress(const Members& table,
-                                                       const api::ManageCall& call);
+[[nodiscard]] std::optional<api::Answer> ValidateAddress(const Members& table,
+                                                         const api::ManageCall& call);
 
 [[nodiscard]] api::Answer RefuseUnknown(NodeId node);
 /// Refuses to remove a member that was added after the command began.
-[[nodiscard]] api::Answer RefuseSuccessor(const Member& member);
+[[nodiscard]] api::Answer RefuseNewerMember(const Member& member);
 [[nodiscard]] api::Answer RefuseLastVoter(NodeId node);
-[[nodiscard]] api::Answer RefuseSecondChange(Slot open, const std::string& waits);
+[[nodiscard]] api::Answer RefuseSecondChange(Slot open_slot, const std::string& awaited);
 [[nodiscard]] api::Answer RefuseBehind(NodeId node, bool linked);
-[[nodiscard]] api::Answer RefuseBeforeReadmission(NodeId forgetful);
+[[nodiscard]] api::Answer RefuseBeforeReadmission(NodeId node);
 /// `after` is the table without the node, and `absent` lists its unavailable voters.
 [[nodiscard]] api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,
                                               const std::vector<NodeId>& absent);

@@ -30,7 +30,7 @@ Slot FindSlotOfRevision(const kv::StateMachine& machine, Revision revision, Slot
 
 }  // namespace
 
-Revision FirstKeptRevision(const kv::StateMachine& machine, const kv::Base& base) {
+Revision FirstRetainedRevision(const kv::StateMachine& machine, const kv::Base& base) {
   return std::max(machine.retention().agreed.revision, base.slot == 0 ? 0 : base.revision) + 1;
 }
 
@@ -39,12 +39,12 @@ ChangeScan::ChangeScan(chain::Question question, std::size_t max_bytes)
 
 Status ChangeScan::CheckSpan(const kv::StateMachine& machine, const kv::Base& base) const {
   const Revision last = question_.revision;
-  const Revision kept = FirstKeptRevision(machine, base);
-  if (std::min(position_.revision, last + 1) < kept) {
-    return {Code::kCompacted, "the changes before revision " + std::to_string(kept) +
+  const Revision first_retained = FirstRetainedRevision(machine, base);
+  if (std::min(position_.revision, last + 1) < first_retained) {
+    return {Code::kCompacted, "the changes before revision " + std::to_string(first_retained) +
                                   " are pruned, or precede an import: begin at that revision"};
   }
-  if (const kv::Skip* const skip = machine.skips().Over(last)) {
+  if (const kv::Skip* const skip = machine.skips().FindCovering(last)) {
     return {Code::kCompacted, "a restore skipped from revision " + std::to_string(skip->from) +
                                   " to " + std::to_string(skip->to) + ": end at one of these"};
   }
@@ -54,16 +54,17 @@ Status ChangeScan::CheckSpan(const kv::StateMachine& machine, const kv::Base& ba
 }
 
 Status ChangeScan::Step(const kv::StateMachine& machine, const kv::Base& base,
-                        const ReadBlock& read, const Visit& visit) {
+                        const BlockReader& read, const Visitor& visit) {
   // The node may prune between two steps.
   CAIRN_RETURN_IF_ERROR(CheckSpan(machine, base));
   if (changes_ == nullptr) {
     return OpenBlock(machine, base.slot, read);
   }
-  const bool has_chunk = chunk_ < changes_->pieces().size();
-  const std::size_t end = has_chunk ? changes_->pieces()[chunk_].at : changes_->all().size();
-  while (change_ < end) {
-    if (Offer(changes_->all()[change_++], visit)) {
+  const bool has_chunk = next_chunk_ < changes_->chunks().size();
+  const std::size_t end =
+      has_chunk ? changes_->chunks()[next_chunk_].change_index : changes_->inline_changes().size();
+  while (next_change_ < end) {
+    if (MaybeVisit(changes_->inline_changes()[next_change_++], visit)) {
       return Status::Ok();
     }
   }
@@ -76,7 +77,7 @@ Status ChangeScan::Step(const kv::StateMachine& machine, const kv::Base& base,
   return Status::Ok();
 }
 
-Status ChangeScan::OpenBlock(const kv::StateMachine& machine, Slot base, const ReadBlock& read) {
+Status ChangeScan::OpenBlock(const kv::StateMachine& machine, Slot base, const BlockReader& read) {
   // No request created revision 1, or a revision that the store skipped over or to.
   Revision& revision = position_.revision;
   revision = std::max<Revision>(revision, 2);
@@ -95,7 +96,7 @@ Status ChangeScan::OpenBlock(const kv::StateMachine& machine, Slot base, const R
   block_ = block.value();
   const std::string effects = machine.EffectsOf(block_->slot());
   changes_ = std::make_unique<const kv::Changes>(*block_, effects);
-  change_ = chunk_ = 0;
+  next_change_ = next_chunk_ = 0;
   bytes_left_ -=
       std::min(bytes_left_, kBlockOverheadBytes + block_->encoded.size() + effects.size());
   return changes_->before() < revision && revision <= changes_->revision()
@@ -103,25 +104,25 @@ Status ChangeScan::OpenBlock(const kv::StateMachine& machine, Slot base, const R
              : Status::Unavailable("it has no block with revision " + std::to_string(revision));
 }
 
-void ChangeScan::ReadChunk(const kv::StateMachine& machine, const Visit& visit) {
-  const std::size_t number = chunk_++;
-  const kv::PieceSpan& span = changes_->pieces()[number];
-  if (!IsInSpan(span.revision) || !span.Meets(question_.from, question_.to)) {
+void ChangeScan::ReadChunk(const kv::StateMachine& machine, const Visitor& visit) {
+  const std::size_t chunk_index = next_chunk_++;
+  const kv::ChunkSpan& span = changes_->chunks()[chunk_index];
+  if (!IsInSpan(span.revision) || !span.Overlaps(question_.from, question_.to)) {
     return;
   }
   // A later part of a long delete only counts the keys of the earlier parts.
-  if (question_.Covers(span.first) && question_.Covers(span.last) &&
-      chain::SpanPosition{span.revision, position_.offset + span.keys} <= question_.begin) {
-    position_.offset += span.keys;
+  if (question_.Covers(span.first_key) && question_.Covers(span.last_key) &&
+      chain::SpanPosition{span.revision, position_.offset + span.key_count} <= question_.begin) {
+    position_.offset += span.key_count;
     return;
   }
-  const auto chunk = machine.PieceOf(block_->slot(), number);
-  for (const kv::Piece::Deleted& deleted : chunk->all()) {
-    Offer(span.Of(deleted.key), visit);
+  const auto chunk = machine.PieceOf(block_->slot(), chunk_index);
+  for (const kv::EffectsChunk::DeletedKey& deleted : chunk->deleted_keys()) {
+    MaybeVisit(span.MakeDelete(deleted.key), visit);
   }
 }
 
-bool ChangeScan::Offer(const kv::Change& change, const Visit& visit) {
+bool ChangeScan::MaybeVisit(const kv::Change& change, const Visitor& visit) {
   if (is_done_ || !IsInSpan(change.revision) || !question_.Covers(change.key)) {
     return false;
   }

@@ -10,88 +10,92 @@ namespace {
 
 /// A node collects at most one head per interval, however many clients request one.
 constexpr Micros kHeadInterval = 100'000;
-constexpr Micros kLongestHeadPause = 2 * kSecond;
+constexpr Micros kMaxHeadRetryInterval = 2 * kSecond;
 /// Proofs count as lost only after this long with too few keys, as kept heads may be in flight.
-constexpr Micros kLostAfter = 2 * kSecond;
+constexpr Micros kLostProofsDelay = 2 * kSecond;
 
 }  // namespace
 
 Heads::Heads(Core& core, KnownHeads known)
-    : core_(core), newcomers_(core), unread_(std::move(known.kept)) {
-  if (known.lists.empty() && known.missing == 0) {
-    known.missing = core_.machine->signers().last;
+    : core_(core), newcomers_(core), unverified_notes_(std::move(known.kept)) {
+  if (known.lists.empty() && known.unreadable_slot == 0) {
+    known.unreadable_slot = core_.machine->signers().last_slot;
   }
-  KnowSigners(std::move(known));
+  SetSigners(std::move(known));
 }
 
-void Heads::KnowSigners(KnownHeads known) {
-  missing_ = known.missing;
-  if (missing_ == 0) {
-    known.kept = std::exchange(unread_, {});
-    succession_ = Succession(std::move(known), core_.machine->applied());
+void Heads::SetSigners(KnownHeads known) {
+  missing_slot_ = known.unreadable_slot;
+  if (missing_slot_ == 0) {
+    known.kept = std::exchange(unverified_notes_, {});
+    signer_history_ = SignerHistory(std::move(known), core_.machine->applied());
   }
 }
 
-void Heads::Want() {
-  if (core_.now - newest_began_ > kHeadInterval) {
+void Heads::RequestHead() {
+  if (core_.now - newest_started_at_ > kHeadInterval) {
     newest_ = {};  // The head's signatures may be old, although no block has followed.
   }
-  wanted_ = core_.machine->applied() + 1;
-  wanted_until_ = core_.now + core_.options.timing.expire;
+  requested_size_ = core_.machine->applied() + 1;
+  request_deadline_ = core_.now + core_.options.timing.expire;
 }
 
-void Heads::WantRecovery() {
-  recover_ = lost_.has_value() && core_.leader.has_value();
-  renew_ = ProofsAreLong() && core_.leader.has_value();
+void Heads::RequestRecovery() {
+  recovery_requested_ = lost_proofs_.has_value() && core_.leader.has_value();
+  renewal_requested_ = AreProofsLong() && core_.leader.has_value();
 }
 
-bool Heads::ProofsAreLong() const { return succession_.KeyChanges() >= chain::kKeyChangesToWarn; }
+bool Heads::AreProofsLong() const {
+  return signer_history_.KeyChanges() >= chain::kKeyChangesWarnThreshold;
+}
 
 std::string Heads::LongProofsWarning() const {
-  if (!ProofsAreLong()) {
+  if (!AreProofsLong()) {
     return "";
   }
-  return "proofs contain " + text::CountText(succession_.KeyChanges()) + " changes of keys. At " +
-         std::to_string(chain::kMaxKeyChanges) +
+  return "proofs contain " + text::CountText(signer_history_.KeyChanges()) +
+         " changes of keys. At " + std::to_string(chain::kMaxKeyChanges) +
          " the cluster shortens them, and offline verifiers then need a value for "
          "--accept-recovery. To choose the time, run `cairn key recover`";
 }
 
 bool Heads::IsRenewalDue() const {
-  return (renew_ || succession_.KeyChanges() >= chain::kMaxKeyChanges) && !succession_.MustKeep();
+  return (renewal_requested_ || signer_history_.KeyChanges() >= chain::kMaxKeyChanges) &&
+         !signer_history_.NeedsKeptHead();
 }
 
-std::string Heads::Awaited() const {
-  if (missing_ != 0) {
-    return "the repair of block " + std::to_string(missing_) + ", which names signing keys";
+std::string Heads::DescribeWait() const {
+  if (missing_slot_ != 0) {
+    return "the repair of block " + std::to_string(missing_slot_) + ", which names signing keys";
   }
-  if (IsNamingSigners(core_) ||
-      RequestToRegroup(core_, core_.log().IncarnationsAt(core_.log().tip()))) {
+  if (HasUnappliedSignerList(core_) ||
+      TryMakeRegroupRequest(core_, core_.log().IncarnationsAt(core_.log().tip()))) {
     return "the block that names the signing keys of the voters";
   }
-  const Slot list = succession_.regrouped_at();
-  const auto stores = [&](NodeId node) {
-    return (node == core_.options.self ? stored_ : core_.election.Last(node)->kept) > list;
+  const Slot list_slot = signer_history_.regrouped_at();
+  const auto has_stored = [&](NodeId node) {
+    return (node == core_.options.self ? stored_size_ : core_.election.Last(node)->kept) >
+           list_slot;
   };
-  if (list == 0 || core_.HasQuorum(core_.members(), stores)) {
+  if (list_slot == 0 || core_.HasQuorum(core_.members(), has_stored)) {
     return "";
   }
-  if (succession_.KeptSize() > list) {
+  if (signer_history_.KeptSize() > list_slot) {
     return "a quorum to store the signed head that leads verifiers to the new voters";
   }
-  const std::vector<NodeId> nodes = YetToSign();
+  const std::vector<NodeId> nodes = MissingSigners();
   return (nodes.empty() ? "the voters" : text::NodesText(nodes)) +
          " to sign the head that leads verifiers to the new voters" +
-         (lost_
+         (lost_proofs_
               ? "; if their keys are gone, the change stays open until you run `cairn key recover`"
               : "");
 }
 
-std::vector<NodeId> Heads::YetToSign() const {
+std::vector<NodeId> Heads::MissingSigners() const {
   std::vector<NodeId> nodes;
   for (NodeId node = 1; collection_ && node <= kMaxNodes; ++node) {
-    if (succession_.KeyAt(node, collection_->size) != nullptr &&
-        !collection_->signed_by.contains(node)) {
+    if (signer_history_.KeyAt(node, collection_->size) != nullptr &&
+        !collection_->signatures.contains(node)) {
       nodes.push_back(node);
     }
   }
@@ -100,132 +104,139 @@ std::vector<NodeId> Heads::YetToSign() const {
 
 void Heads::OnApplied(const Block& block) {
   const SignerList& signers = core_.machine->signers();
-  if (signers.last != block.slot() || missing_ != 0) {
+  if (signers.last_slot != block.slot() || missing_slot_ != 0) {
     return;
   }
-  succession_.Add(block, signers);
+  signer_history_.Add(block, signers);
   collection_.reset();  // The keys that it waits for may be gone.
-  recover_ = renew_ = false;
-  watch_at_ = 0;
+  recovery_requested_ = renewal_requested_ = false;
+  next_loss_check_ = 0;
 }
 
 void Heads::Tick() {
-  if (core_.effects.keep.empty() && !unstored_) {
-    stored_ = succession_.KeptSize();
+  if (core_.effects.keep.empty() && !is_store_pending_) {
+    stored_size_ = signer_history_.KeptSize();
   }
   Run();
 }
 
 void Heads::Run() {
-  Serve();
-  newcomers_.Run();
-  if (lists().empty()) {
+  ServeSignRequests();
+  newcomers_.Poll();
+  if (signer_lists().empty()) {
     return;
   }
-  Watch();
-  if (!IsWanted() && !succession_.MustKeep()) {
+  CheckLostProofs();
+  if (!IsRequested() && !signer_history_.NeedsKeptHead()) {
     collection_.reset();
-  } else if (!collection_ && (began_ == 0 || core_.now >= began_ + kHeadInterval)) {
-    Begin();
-  } else if (collection_ && core_.now >= collection_->asked_at + collection_->pause) {
+  } else if (!collection_ &&
+             (last_started_at_ == 0 || core_.now >= last_started_at_ + kHeadInterval)) {
+    StartCollection();
+  } else if (collection_ && core_.now >= collection_->asked_at + collection_->retry_interval) {
     // Replace a stalled collection: nobody can sign its size if pruning has dropped the hashes.
-    const bool is_stalled = core_.now >= collection_->began + 2 * core_.AtLeast(kLongestHeadPause);
-    is_stalled && collection_->size < wanted_ && !succession_.MustKeep() ? Begin() : Ask();
+    const bool is_stalled =
+        core_.now >= collection_->started_at + 2 * core_.QuorumRttAtLeast(kMaxHeadRetryInterval);
+    is_stalled && collection_->size < requested_size_ && !signer_history_.NeedsKeptHead()
+        ? StartCollection()
+        : RequestSignatures();
   }
 }
 
-api::LostProofs Heads::HoldersOf(const SignerList& list) const {
+api::LostProofs Heads::ClassifyKeyHolders(const SignerList& list) const {
   api::LostProofs holders;
   for (const auto& [node, signer] : list.signers) {
     const SignerKey key = node == core_.options.self
-                              ? core_.options.key
-                              : KeyOf(core_, node, core_.election.IncarnationOf(node));
-    (key == signer.key    ? holders.same
-     : key == SignerKey{} ? holders.silent
-                          : holders.other)
+                              ? core_.options.signer_key
+                              : SignerKeyOf(core_, node, core_.election.IncarnationOf(node));
+    (key == signer.key    ? holders.same_key
+     : key == SignerKey{} ? holders.unknown_key
+                          : holders.other_key)
         .push_back(node);
   }
   return holders;
 }
 
-void Heads::Watch() {
-  if (core_.now < watch_at_) {
+void Heads::CheckLostProofs() {
+  if (core_.now < next_loss_check_) {
     return;
   }
-  watch_at_ = core_.now + kHeadInterval;
+  next_loss_check_ = core_.now + kHeadInterval;
   const Slot applied = core_.machine->applied();
   api::LostProofs holders;
   const auto can_sign = [&](const SignerList& list) {
-    holders = HoldersOf(list);
-    return holders.same.size() >= QuorumOf(list.signers.size());
+    holders = ClassifyKeyHolders(list);
+    return holders.same_key.size() >= QuorumOf(list.signers.size());
   };
-  const bool enough =
-      std::ranges::any_of(succession_.Vouchers(applied + 1),
-                          [&](Succession::Way way) { return std::ranges::all_of(way, can_sign); });
+  const bool enough = std::ranges::any_of(
+      signer_history_.TrustPaths(applied + 1),
+      [&](SignerHistory::TrustPath path) { return std::ranges::all_of(path, can_sign); });
   // A quorum of the voters is a majority of the signers, unless the set of signers has changed.
-  const bool only_silent = holders.other.empty() && !lists().back().regrouped;
+  const bool only_silent = holders.other_key.empty() && !signer_lists().back().regrouped;
   // A node that is cut off or far behind can't judge this.
   if (enough || only_silent || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
-      applied + core_.options.recent_blocks < core_.GoalSlot()) {
-    short_since_ = 0;
-    lost_.reset();
-    recover_ = false;
-  } else if (short_since_ == 0) {
-    short_since_ = core_.now;
-  } else if (lost_ || core_.now >= short_since_ + kLostAfter) {
-    lost_ = std::move(holders);
+      applied + core_.options.recent_blocks < core_.MaxPeerDecided()) {
+    keys_missing_since_ = 0;
+    lost_proofs_.reset();
+    recovery_requested_ = false;
+  } else if (keys_missing_since_ == 0) {
+    keys_missing_since_ = core_.now;
+  } else if (lost_proofs_ || core_.now >= keys_missing_since_ + kLostProofsDelay) {
+    lost_proofs_ = std::move(holders);
   }
 }
 
-void Heads::Serve() {
+void Heads::ServeSignRequests() {
   if (!core_.effects.keep.empty()) {
     return;  // Readmission relies on a kept head being on disk before it is sent.
   }
-  std::erase_if(asked_, [this](const auto& entry) {
+  std::erase_if(sign_requests_, [this](const auto& entry) {
     const auto& [node, ask] = entry;
     if (origin().empty() || ask.size > core_.machine->applied() + 1) {
       return false;  // This node has not applied that many blocks yet.
     }
     core_.effects.sign.push_back({node, ask.size, origin()});
-    const auto next = std::ranges::upper_bound(kept(), ask.kept, {}, &HeadToKeep::size);
-    if (node != core_.options.self && next != kept().end()) {
+    const auto next = std::ranges::upper_bound(kept_heads(), ask.kept, {}, &HeadToKeep::size);
+    if (node != core_.options.self && next != kept_heads().end()) {
       core_.Send(node, KeptHead{next->note});
     }
-    if (core_.leader && std::exchange(announced_, ask.size) < ask.size) {
-      core_.beat_at = 0;  // The followers can sign only when they know that the blocks are decided.
+    if (core_.leader && std::exchange(announced_size_, ask.size) < ask.size) {
+      core_.last_heartbeat_at =
+          0;  // The followers can sign only when they know that the blocks are decided.
     }
     return true;
   });
 }
 
-void Heads::Begin() {
-  began_ = core_.now;
-  const Slot last = succession_.MustKeep() ? lists().back().last : core_.machine->applied();
-  collection_ = Collection{.size = last + 1,
-                           .began = began_,
-                           .pause = core_.AtLeast(2 * core_.options.timing.heartbeat)};
-  Ask();
+void Heads::StartCollection() {
+  last_started_at_ = core_.now;
+  const Slot last =
+      signer_history_.NeedsKeptHead() ? signer_lists().back().last_slot : core_.machine->applied();
+  collection_ =
+      Collection{.size = last + 1,
+                 .started_at = last_started_at_,
+                 .retry_interval = core_.QuorumRttAtLeast(2 * core_.options.timing.heartbeat)};
+  RequestSignatures();
 }
 
-void Heads::Ask() {
+void Heads::RequestSignatures() {
   collection_->asked_at = core_.now;
-  collection_->pause = std::min(2 * collection_->pause, kLongestHeadPause);
-  const AskHead ask{collection_->size, succession_.KeptSize()};
+  collection_->retry_interval = std::min(2 * collection_->retry_interval, kMaxHeadRetryInterval);
+  const AskHead ask{collection_->size, signer_history_.KeptSize()};
   for (const NodeId node : core_.election.peers()) {
     const bool signs =
-        succession_.KeyAt(node, ask.size) != nullptr && !collection_->signed_by.contains(node);
+        signer_history_.KeyAt(node, ask.size) != nullptr && !collection_->signatures.contains(node);
     // Any other node may have a kept head that this node lacks.
-    if (core_.election.Heard(node, core_.now) && (signs || succession_.MustKeep())) {
+    if (core_.election.Heard(node, core_.now) && (signs || signer_history_.NeedsKeptHead())) {
       core_.Send(node, ask);
     }
   }
   if (!collection_->root) {
-    asked_[core_.options.self] = ask;
-    Serve();
+    sign_requests_[core_.options.self] = ask;
+    ServeSignRequests();
   }
 }
 
-void Heads::TakeSignature(const Cosigned& own, chain::NoteSignature log) {
+void Heads::OnOwnSignature(const Cosigned& own, chain::NoteSignature log) {
   if (collection_ && own.size == collection_->size) {
     collection_->root = own.root;
     collection_->log = std::move(log);
@@ -238,20 +249,20 @@ void Heads::OnCosigned(NodeId from, const Cosigned& cosigned) {
     return;
   }
   // The chain may not name the sender's key, for example because the sender has lost its disk.
-  const SignerKey* const key = succession_.KeyAt(from, cosigned.size);
+  const SignerKey* const key = signer_history_.KeyAt(from, cosigned.size);
   if (key != nullptr &&
       chain::IsCosignedBy(*key, {origin(), cosigned.size, cosigned.root}, cosigned.cosignature)) {
-    collection_->signed_by[from] = {*key, cosigned};
+    collection_->signatures[from] = {*key, cosigned};
   }
   if (collection_->root) {
-    Weigh();
+    CheckSignatures();
   }
 }
 
-void Heads::Weigh() {
-  std::erase_if(collection_->signed_by, [this](const auto& entry) {
+void Heads::CheckSignatures() {
+  std::erase_if(collection_->signatures, [this](const auto& entry) {
     const auto& [node, other] = entry;
-    if (other.by.root == *collection_->root) {
+    if (other.cosigned.root == *collection_->root) {
       return false;
     }
     forks_[node] = "node " + std::to_string(node) + " has signed another history of the first " +
@@ -263,57 +274,60 @@ void Heads::Weigh() {
   const auto has_signed = [this](const SignerList& list) {
     return IsSignedByMajority(*collection_, list);
   };
-  const auto vouches = [&](Succession::Way way) { return std::ranges::all_of(way, has_signed); };
-  if (has_signed(succession_.ListAt(collection_->size)) &&
-      std::ranges::any_of(succession_.Vouchers(collection_->size), vouches)) {
-    Finish();
+  const auto is_confirmed = [&](SignerHistory::TrustPath path) {
+    return std::ranges::all_of(path, has_signed);
+  };
+  if (has_signed(signer_history_.ListAt(collection_->size)) &&
+      std::ranges::any_of(signer_history_.TrustPaths(collection_->size), is_confirmed)) {
+    FinishCollection();
   }
 }
 
 bool Heads::IsSignedByMajority(const Collection& collection, const SignerList& list) {
-  const auto count = std::ranges::count_if(collection.signed_by, [&](const auto& entry) {
+  const auto count = std::ranges::count_if(collection.signatures, [&](const auto& entry) {
     const auto signer = list.signers.find(entry.first);
     return signer != list.signers.end() && signer->second.key == entry.second.key;
   });
   return static_cast<std::size_t>(count) >= QuorumOf(list.signers.size());
 }
 
-GatheredHead Heads::HeadOf(const Collection& whole) const {
-  chain::Note note{chain::FormatHead({origin(), whole.size, *whole.root}), {}};
+CollectedHead Heads::MakeHead(const Collection& collection) const {
+  chain::Note note{chain::FormatHead({origin(), collection.size, *collection.root}), {}};
   // A note may only have signatures of keys that the chain names, which excludes learners.
-  if (whole.signed_by.contains(core_.options.self)) {
-    note.signatures.push_back(whole.log);
+  if (collection.signatures.contains(core_.options.self)) {
+    note.signatures.push_back(collection.log);
   }
-  for (const auto& [node, each] : whole.signed_by) {
-    note.signatures.push_back(
-        chain::LineOf(chain::VerifierOf(origin(), node, each.key), each.by.cosignature));
+  for (const auto& [node, signature] : collection.signatures) {
+    note.signatures.push_back(chain::MakeCosignatureLine(
+        chain::MakeVerifier(origin(), node, signature.key), signature.cosigned.cosignature));
   }
-  return {whole.size, chain::FormatNote(note)};
+  return {collection.size, chain::FormatNote(note)};
 }
 
-void Heads::Finish() {
-  newest_ = HeadOf(*collection_);
-  newest_began_ = collection_->began;
+void Heads::FinishCollection() {
+  newest_ = MakeHead(*collection_);
+  newest_started_at_ = collection_->started_at;
   collection_.reset();
-  if (succession_.MustKeep() && Keep(newest_.note) && newest_.size < wanted_) {
-    began_ = 0;  // A client waits for a larger head, so start the next collection at once.
+  if (signer_history_.NeedsKeptHead() && TryKeep(newest_.note) && newest_.size < requested_size_) {
+    last_started_at_ =
+        0;  // A client waits for a larger head, so start the next collection at once.
   }
 }
 
-bool Heads::Keep(const std::string& note) {
-  if (!succession_.Keep(note, core_.machine->applied())) {
+bool Heads::TryKeep(const std::string& note) {
+  if (!signer_history_.TryKeep(note, core_.machine->applied())) {
     return false;
   }
-  core_.effects.keep.push_back(kept().back());
-  short_since_ = watch_at_ = 0;
+  core_.effects.keep.push_back(kept_heads().back());
+  keys_missing_since_ = next_loss_check_ = 0;
   return true;
 }
 
 void Heads::OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept) {
   newcomers_.OnKeptHead(from, incarnation, kept);
-  if (!lists().empty() && succession_.MustKeep() && Keep(kept.note)) {
+  if (!signer_lists().empty() && signer_history_.NeedsKeptHead() && TryKeep(kept.note)) {
     collection_.reset();
-    began_ = 0;  // Start the next collection at once.
+    last_started_at_ = 0;  // Start the next collection at once.
   }
 }
 

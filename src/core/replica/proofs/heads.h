@@ -26,15 +26,15 @@
 #include <utility>
 #include <vector>
 
-#include "api/situation.h"
+#include "api/node_condition.h"
 #include "core/replica/core.h"
-#include "core/replica/members/newcomers.h"
-#include "core/replica/proofs/succession.h"
+#include "core/replica/members/readmission_tracker.h"
+#include "core/replica/proofs/signer_history.h"
 
 namespace cairn::replica {
 
 /// A complete head that this node has collected.
-struct GatheredHead {
+struct CollectedHead {
   Slot size = 0;     ///< 0 if there is no head.
   std::string note;  ///< The signed note.
 };
@@ -45,54 +45,58 @@ class Heads {
   Heads(Core& core, KnownHeads known);
 
   /// Requests a head that covers all blocks applied so far. It later appears in newest().
-  void Want();
-  [[nodiscard]] const GatheredHead& newest() const { return newest_; }
+  void RequestHead();
+  [[nodiscard]] const CollectedHead& newest() const { return newest_; }
   /// Returns the cluster key, or an empty string if the chain names no signers yet.
-  [[nodiscard]] const std::string& origin() const { return succession_.origin(); }
+  [[nodiscard]] const std::string& origin() const { return signer_history_.origin(); }
   /// Returns the signer list as of each kIdentify request.
-  [[nodiscard]] const std::vector<SignerList>& lists() const { return succession_.lists(); }
+  [[nodiscard]] const std::vector<SignerList>& signer_lists() const {
+    return signer_history_.lists();
+  }
   /// Returns the kept heads, smallest first.
-  [[nodiscard]] const std::vector<HeadToKeep>& kept() const { return succession_.kept(); }
+  [[nodiscard]] const std::vector<HeadToKeep>& kept_heads() const {
+    return signer_history_.kept_heads();
+  }
   /// Returns a message for each node that has signed a different history than this node.
   [[nodiscard]] const std::map<NodeId, std::string>& forks() const { return forks_; }
   /// Has a value while the cluster serves, but too few nodes have keys that verifiers know.
-  [[nodiscard]] const std::optional<api::LostProofs>& lost() const { return lost_; }
+  [[nodiscard]] const std::optional<api::LostProofs>& lost_proofs() const { return lost_proofs_; }
   /// Handles `cairn key recover`. Has an effect only at a leader, if proofs are lost or long.
-  void WantRecovery();
-  [[nodiscard]] bool recovery_wanted() const { return recover_; }
-  [[nodiscard]] bool renewal_wanted() const { return renew_; }
+  void RequestRecovery();
+  [[nodiscard]] bool recovery_requested() const { return recovery_requested_; }
+  [[nodiscard]] bool renewal_requested() const { return renewal_requested_; }
   /// Returns a warning if proofs contain many key changes (core/chain/recovery.h), or else "".
   [[nodiscard]] std::string LongProofsWarning() const;
-  [[nodiscard]] bool ProofsAreLong() const;
+  [[nodiscard]] bool AreProofsLong() const;
   /// Returns whether the leader should propose a renewal now.
   [[nodiscard]] bool IsRenewalDue() const;
-  [[nodiscard]] const Succession& succession() const { return succession_; }
+  [[nodiscard]] const SignerHistory& signer_history() const { return signer_history_; }
 
   /// Returns the size up to which all kept heads are on disk, or 0. Heartbeats carry it.
-  [[nodiscard]] Slot stored() const { return stored_; }
+  [[nodiscard]] Slot stored_size() const { return stored_size_; }
   /// Sets whether the driver has failed to write a kept head, and is still retrying.
-  void SetUnstored(bool unstored) { unstored_ = unstored; }
+  void SetStorePending(bool pending) { is_store_pending_ = pending; }
   /// Returns whether the last change of voters is settled (M3). Requires: the change is applied.
-  [[nodiscard]] bool IsSettled() const { return Awaited().empty(); }
+  [[nodiscard]] bool IsSettled() const { return DescribeWait().empty(); }
   /// Describes what that change still needs, as the object of "waits for". Returns "" if nothing.
-  [[nodiscard]] std::string Awaited() const;
+  [[nodiscard]] std::string DescribeWait() const;
 
   /// Returns the slot of an unreadable block that names signers, or 0. This node signs and proves
   /// nothing until the block is repaired and the driver has called SetSigners.
-  [[nodiscard]] Slot missing() const { return missing_; }
+  [[nodiscard]] Slot missing_slot() const { return missing_slot_; }
   /// Sets the signer lists. `known` must come from ReadSigners and cover all applied blocks.
-  void KnowSigners(KnownHeads known);
+  void SetSigners(KnownHeads known);
 
-  /// See Newcomers::MayReadmit.
+  /// See ReadmissionTracker::MayReadmit.
   [[nodiscard]] bool MayReadmit(NodeId node, Incarnation incarnation) {
-    return newcomers_.MayReadmit(node, incarnation, succession_.KeptSize());
+    return newcomers_.MayReadmit(node, incarnation, signer_history_.KeptSize());
   }
-  [[nodiscard]] const Newcomers& newcomers() const { return newcomers_; }
+  [[nodiscard]] const ReadmissionTracker& newcomers() const { return newcomers_; }
 
   void OnApplied(const Block& block);
-  void OnAskHead(NodeId from, const AskHead& ask) { asked_[from] = ask; }
+  void OnAskHead(NodeId from, const AskHead& ask) { sign_requests_[from] = ask; }
   /// Adds this node's cosignature, and its log signature (core/chain/head.h). A head has only one.
-  void TakeSignature(const Cosigned& own, chain::NoteSignature log);
+  void OnOwnSignature(const Cosigned& own, chain::NoteSignature log);
   void OnCosigned(NodeId from, const Cosigned& cosigned);
   void OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept);
   /// Serves signing requests, and starts or advances a collection. Call after applying blocks.
@@ -101,60 +105,60 @@ class Heads {
   void Tick();
 
  private:
-  struct Signed {
+  struct NodeSignature {
     SignerKey key;
-    Cosigned by;
+    Cosigned cosigned;
   };
   struct Collection {
     Slot size = 0;
-    Micros began = 0;
+    Micros started_at = 0;
     Micros asked_at = 0;
-    Micros pause = 0;
+    Micros retry_interval = 0;
     std::optional<Hash> root = {};
     chain::NoteSignature log = {};  // Set together with `root`.
-    std::map<NodeId, Signed> signed_by = {};
+    std::map<NodeId, NodeSignature> signatures = {};
   };
 
-  [[nodiscard]] bool IsWanted() const {
-    return newest_.size < wanted_ && core_.now < wanted_until_;
+  [[nodiscard]] bool IsRequested() const {
+    return newest_.size < requested_size_ && core_.now < request_deadline_;
   }
-  void Serve();
-  void Begin();
-  void Ask();
+  void ServeSignRequests();
+  void StartCollection();
+  void RequestSignatures();
   /// Records forks, and finishes the collection if the head is complete.
-  void Weigh();
-  void Finish();
-  [[nodiscard]] GatheredHead HeadOf(const Collection& whole) const;
+  void CheckSignatures();
+  void FinishCollection();
+  [[nodiscard]] CollectedHead MakeHead(const Collection& collection) const;
   /// Keeps the head if the signers that verifiers know so far have signed it.
-  bool Keep(const std::string& note);
+  bool TryKeep(const std::string& note);
   [[nodiscard]] static bool IsSignedByMajority(const Collection& collection,
                                                const SignerList& list);
   /// Returns the nodes that can sign the head under collection, but have not yet.
-  [[nodiscard]] std::vector<NodeId> YetToSign() const;
-  void Watch();
-  [[nodiscard]] api::LostProofs HoldersOf(const SignerList& list) const;
+  [[nodiscard]] std::vector<NodeId> MissingSigners() const;
+  void CheckLostProofs();
+  [[nodiscard]] api::LostProofs ClassifyKeyHolders(const SignerList& list) const;
 
   Core& core_;
-  Succession succession_;
-  Newcomers newcomers_;
-  Slot missing_ = 0;
-  std::vector<std::string> unread_;  // Of the kept heads, while a block is missing.
-  std::map<NodeId, AskHead> asked_;
+  SignerHistory signer_history_;
+  ReadmissionTracker newcomers_;
+  Slot missing_slot_ = 0;
+  std::vector<std::string> unverified_notes_;  // Of the kept heads, while a block is missing.
+  std::map<NodeId, AskHead> sign_requests_;
   std::optional<Collection> collection_;
-  GatheredHead newest_;
-  Micros newest_began_ = 0;  // When the collection of `newest_` started.
-  Slot wanted_ = 0;          // The smallest head size that satisfies the waiting clients.
-  Micros wanted_until_ = 0;
-  Micros began_ = 0;
+  CollectedHead newest_;
+  Micros newest_started_at_ = 0;  // When the collection of `newest_` started.
+  Slot requested_size_ = 0;       // The smallest head size that satisfies the waiting clients.
+  Micros request_deadline_ = 0;
+  Micros last_started_at_ = 0;
   std::map<NodeId, std::string> forks_;
-  Micros watch_at_ = 0;
-  Micros short_since_ = 0;  // 0 while enough nodes have keys that verifiers know.
-  std::optional<api::LostProofs> lost_;
-  bool recover_ = false;
-  bool renew_ = false;
-  Slot announced_ = 0;  // The last head size for which the leader sent early heartbeats.
-  Slot stored_ = 0;
-  bool unstored_ = false;
+  Micros next_loss_check_ = 0;
+  Micros keys_missing_since_ = 0;  // 0 while enough nodes have keys that verifiers know.
+  std::optional<api::LostProofs> lost_proofs_;
+  bool recovery_requested_ = false;
+  bool renewal_requested_ = false;
+  Slot announced_size_ = 0;  // The last head size for which the leader sent early heartbeats.
+  Slot stored_size_ = 0;
+  bool is_store_pending_ = false;
 };
 
 }  // namespace cairn::replica

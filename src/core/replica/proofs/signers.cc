@@ -11,51 +11,57 @@
 namespace cairn::replica {
 namespace {
 
-bool Identifies(const Block& block) { return std::ranges::any_of(block.requests, NamesSigners); }
+bool HasIdentifyRequest(const Block& block) {
+  return std::ranges::any_of(block.requests, IsIdentifyRequest);
+}
 
 /// Returns the keys that the voters report, each under the incarnation that has the vote.
-Signers KeysHeard(const Core& core, const Incarnations& who, const Newcomers& newcomers) {
-  Signers heard;
-  for (const auto& [node, incarnation] : who) {
-    const SignerKey key = KeyOf(core, node, newcomers.Of(node).value_or(incarnation));
+Signers ReportedKeys(const Core& core, const Incarnations& voters,
+                     const ReadmissionTracker& newcomers) {
+  Signers reported;
+  for (const auto& [node, incarnation] : voters) {
+    const SignerKey key =
+        SignerKeyOf(core, node, newcomers.WaitingIncarnation(node).value_or(incarnation));
     if (key != SignerKey{}) {
-      heard[node] = {incarnation, key};
+      reported[node] = {incarnation, key};
     }
   }
-  return heard;
+  return reported;
 }
 
 /// Returns whether `cairn recover` of an older release has replaced all directories since the last
 /// signer list.
-bool AllAreNew(const Signers& known, const Incarnations& who, const Signers& heard) {
-  return HaveSameNodes(known, who) && std::ranges::none_of(known, [&](const auto& each) {
-           const auto& [node, signer] = each;
-           return who.at(node) == signer.incarnation ||
-                  (heard.contains(node) && heard.at(node).key == signer.key);
+bool AreAllSignersReplaced(const Signers& known, const Incarnations& voters,
+                           const Signers& reported) {
+  return HaveSameNodes(known, voters) && std::ranges::none_of(known, [&](const auto& entry) {
+           const auto& [node, signer] = entry;
+           return voters.at(node) == signer.incarnation ||
+                  (reported.contains(node) && reported.at(node).key == signer.key);
          });
 }
 
 /// Returns a recovery that lists all voters. An unreachable voter keeps its last key, if any.
-std::optional<Request> NameAll(const Core& core, const Incarnations& who, Signers heard) {
+std::optional<Request> MakeRecoveryProposal(const Core& core, const Incarnations& voters,
+                                            Signers reported) {
   if (!paxos::HasQuorum(core.log().MembersAt(core.log().tip()),
-                        [&heard](const Member& voter) { return heard.contains(voter.id); })) {
+                        [&reported](const Member& voter) { return reported.contains(voter.id); })) {
     return std::nullopt;
   }
   const SignerList& known = core.machine->signers();
   for (const auto& [node, signer] : known.signers) {
-    if (who.contains(node)) {
-      heard.try_emplace(node, Signer{who.at(node), signer.key});
+    if (voters.contains(node)) {
+      reported.try_emplace(node, Signer{voters.at(node), signer.key});
     }
   }
-  return IfAcceptable(core, MakeRecoveryRequest(known, heard));
+  return IfAcceptable(core, MakeRecoveryRequest(known, reported));
 }
 
 /// Changes one node's key at a time, so that no list is a recovery unless an operator requests it.
-std::optional<Request> NameOne(const Core& core, const Signers& heard) {
+std::optional<Request> MakeKeyChangeProposal(const Core& core, const Signers& reported) {
   const Signers& known = core.machine->signers().signers;
-  for (const auto& [node, signer] : heard) {
+  for (const auto& [node, signer] : reported) {
     if (known.contains(node) && known.at(node) != signer && !chain::IsRecovery(1, known.size())) {
-      if (std::optional<Request> request = RequestToName(core, {{node, signer}})) {
+      if (std::optional<Request> request = TryMakeIdentifyRequest(core, {{node, signer}})) {
         return request;
       }
     }
@@ -66,34 +72,36 @@ std::optional<Request> NameOne(const Core& core, const Signers& heard) {
 }  // namespace
 
 void Replica::ProposeSigners() {
-  if (!core_.Formed() || core_.acceptor.accepted() != core_.leader->ballot()) {
+  if (!core_.IsFormed() || core_.acceptor.accepted() != core_.leader->ballot()) {
     return;
   }
   const Signers& known = core_.machine->signers().signers;
-  const Incarnations who = core_.log().IncarnationsAt(core_.log().tip());
-  const Signers heard = KeysHeard(core_, who, heads_.newcomers());
+  const Incarnations voters = core_.log().IncarnationsAt(core_.log().tip());
+  const Signers reported = ReportedKeys(core_, voters, heads_.newcomers());
   std::optional<Request> request;
   if (known.empty()) {
-    request = RequestToName(core_, heard);  // The first list needs the keys of all voters.
-  } else if (heads_.recovery_wanted() || AllAreNew(known, who, heard)) {
-    request = NameAll(core_, who, heard);
+    request =
+        TryMakeIdentifyRequest(core_, reported);  // The first list needs the keys of all voters.
+  } else if (heads_.recovery_requested() || AreAllSignersReplaced(known, voters, reported)) {
+    request = MakeRecoveryProposal(core_, voters, reported);
   } else {
-    request = NameOne(core_, heard);
+    request = MakeKeyChangeProposal(core_, reported);
   }
   // Changed keys come first: the shorter list may have no majority without them.
-  if (!request && HaveSameNodes(who, core_.machine->incarnations())) {
-    request = RequestToRegroup(core_, who);
+  if (!request && HaveSameNodes(voters, core_.machine->incarnations())) {
+    request = TryMakeRegroupRequest(core_, voters);
   }
   if (!request && heads_.IsRenewalDue()) {
     request = IfAcceptable(core_, chain::MakeRenewalRequest(core_.machine->signers()));
   }
-  if (request && !IsNamingSigners(core_)) {  // Only one list may be in flight.
+  if (request && !HasUnappliedSignerList(core_)) {  // Only one list may be in flight.
     ExtendForCluster(*std::move(request));
   }
 }
 
 bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
-  if (std::ranges::none_of(blocks, [](const BlockPtr& block) { return Identifies(*block); }) ||
+  if (std::ranges::none_of(blocks,
+                           [](const BlockPtr& block) { return HasIdentifyRequest(*block); }) ||
       !core_.log().Has(blocks.front()->slot() - 1, blocks.front()->header.parent)) {
     // The common case, or the blocks don't extend the log, which the acceptor detects.
     return true;
@@ -106,7 +114,7 @@ bool Replica::MayIdentify(std::span<const BlockPtr> blocks) const {
     // A closing block names the keys of the incarnations that it introduces itself.
     members = MembersAfter(std::move(members), *block);
     for (const Request& request : block->requests) {
-      if (!NamesSigners(request)) {
+      if (!IsIdentifyRequest(request)) {
         continue;
       }
       if (!CheckIdentify(known, slot, request.value, members.incarnations()).ok()) {

@@ -24,34 +24,34 @@ namespace cairn::replica {
 /// An outcome lists the deleted keys individually if there are at most this many.
 inline constexpr std::size_t kMaxListedDeletes = 64;
 /// A statement ends before an entry or event, other than its first, that would exceed either limit.
-inline constexpr std::size_t kMaxStatedBytes = std::size_t{1536} << 10;  ///< In the proof file.
-inline constexpr std::size_t kMaxHashedBytes = std::size_t{64} << 20;    ///< Of values.
+inline constexpr std::size_t kMaxStatementBytes = std::size_t{1536} << 10;  ///< In the proof file.
+inline constexpr std::size_t kMaxHashedBytes = std::size_t{64} << 20;       ///< Of values.
 
 /// Gives a statement access to the data and the key that a node stores outside the replica.
 struct StatementSources {
   kv::Base base = {};
   /// Returns the root of the history of that size, if the node can compute it.
-  std::function<std::optional<Hash>(Slot size)> root;
+  std::function<std::optional<Hash>(Slot size)> history_root;
   /// Returns a decided block above the base.
-  std::function<Result<BlockPtr>(Slot slot)> block;
+  std::function<Result<BlockPtr>(Slot slot)> read_block;
   /// Reads a part of a range at an earlier revision. Returns kUnavailable while the index lags.
-  std::function<Result<api::RangePart>(const api::RangeCall& call)> past;
+  std::function<Result<api::RangePart>(const api::RangeCall& call)> read_past;
   std::function<chain::Signature(const std::string& text)> sign;
   /// Like `read_past`, but returns nothing if it would need the index.
-  std::function<std::optional<api::RangePart>(const api::RangeCall& call)> recent =
+  std::function<std::optional<api::RangePart>(const api::RangeCall& call)> read_recent =
       [](const auto&) { return std::nullopt; };
   /// Called when `read_recent` lacks the revision. Returns true if it will have the revisions of
   /// later heads. The client should then retry, which costs far less than building the index.
-  std::function<bool(const api::RangeCall& call, bool is_of_the_head)> prefers_newer_head =
+  std::function<bool(const api::RangeCall& call, bool is_at_head)> prefers_newer_head =
       [](const auto&, bool) { return false; };
   /// Limits for one statement of changes. Must be equal on all nodes; the simulator lowers them.
-  std::size_t max_events = chain::kMaxStatedItems;
+  std::size_t max_events = chain::kMaxStatementItems;
   std::size_t max_scanned_bytes = std::size_t{16} << 20;
 };
 
 class StatementMaker {
  public:
-  enum class Progress : std::uint8_t { kDone, kMore, kWaits };
+  enum class Progress : std::uint8_t { kDone, kMore, kWaiting };
 
   StatementMaker(chain::Head head, chain::Question question, bool keeps_values);
 
@@ -61,9 +61,9 @@ class StatementMaker {
 
   [[nodiscard]] const chain::Head& head() const { return head_; }
   /// Returns why Step last returned kWaiting.
-  [[nodiscard]] const std::string& delay() const { return delay_; }
+  [[nodiscard]] const std::string& wait_reason() const { return wait_reason_; }
   /// Returns the statement without signatures. Requires: Step has returned kDone.
-  [[nodiscard]] chain::SignedStatement Take();
+  [[nodiscard]] chain::SignedStatement TakeStatement();
 
  private:
   [[nodiscard]] Status CheckHead(const kv::StateMachine& machine, const StatementSources& sources);
@@ -75,23 +75,23 @@ class StatementMaker {
                                              const StatementSources& sources);
   Progress AddPart(api::RangePart part);
   /// Returns false if the statement is full.
-  bool Add(api::Entry entry);
+  bool AddEntry(api::Entry entry);
   [[nodiscard]] Result<Progress> ReadChanges(const kv::StateMachine& machine,
                                              const StatementSources& sources);
   /// Counts the bytes of an entry or event, and returns whether they are within the limits.
-  bool Fits(std::string_view key, std::string_view value);
+  bool ChargeBytes(std::string_view key, std::string_view value);
 
   chain::Head head_;
   chain::Statement statement_;
   std::optional<std::vector<std::string>> values_;
-  std::string delay_;
+  std::string wait_reason_;
   bool has_begun_ = false;
-  bool is_of_the_head_;       // The question names no revision.
-  bool needs_index_ = false;  // The current state can't answer the question.
-  Slot scanned_ = 0;          // The last block that ScanBlock has checked.
-  Revision reached_ = 0;      // The revision after that block.
-  std::string from_;
-  std::size_t stated_bytes_ = 0;
+  bool is_at_head_;                // The question names no revision.
+  bool needs_index_ = false;       // The current state can't answer the question.
+  Slot scanned_slot_ = 0;          // The last block that ScanBlock has checked.
+  Revision scanned_revision_ = 0;  // The revision after that block.
+  std::string next_key_;
+  std::size_t statement_bytes_ = 0;
   std::size_t hashed_bytes_ = 0;
   std::optional<ChangeScan> scan_;
 };

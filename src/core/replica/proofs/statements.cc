@@ -10,8 +10,8 @@ namespace cairn::replica {
 namespace {
 
 constexpr Micros kStatementTimeout = 2 * kSecond;
-constexpr Micros kAskAgainAfter = kSecond / 4;
-constexpr Micros kMismatchShownFor = 3600 * kSecond;
+constexpr Micros kStatementRetryInterval = kSecond / 4;
+constexpr Micros kMismatchRetention = 3600 * kSecond;
 constexpr std::size_t kMaxRefusalBytes = 256;
 /// Complete collections wait for late answers only while there are fewer collections than this.
 constexpr std::size_t kMaxCollections = 1024;
@@ -20,32 +20,35 @@ constexpr unsigned kMaxDisputeReplies = 30;
 
 }  // namespace
 
-Micros Statements::Deadline() const { return core_.now + 2 * core_.AtLeast(kStatementTimeout / 2); }
+Micros Statements::NewDeadline() const {
+  return core_.now + 2 * core_.QuorumRttAtLeast(kStatementTimeout / 2);
+}
 
 std::optional<Statements::Id> Statements::Begin(const chain::Head& head,
                                                 const chain::Question& question) {
-  if (open_ == kMaxOpenStatements || heads_.lists().empty()) {
+  if (open_count_ == kMaxOpenStatements || heads_.signer_lists().empty()) {
     return std::nullopt;
   }
   const Id id = core_.Random(0);  // A late reply to an earlier process run must not match.
   const auto [added, is_new] = collections_.try_emplace(
-      id, Collection{head, question, heads_.succession().ListAt(head.size).signers, Deadline()});
+      id,
+      Collection{head, question, heads_.signer_history().ListAt(head.size).signers, NewDeadline()});
   if (!is_new) {
     return std::nullopt;
   }
-  ++open_;
-  jobs_.push_back({core_.options.self, id, Deadline(), {head, question, /*keeps_values=*/true}});
+  ++open_count_;
+  jobs_.push_back({core_.options.self, id, NewDeadline(), {head, question, /*keeps_values=*/true}});
   can_progress_ = true;
-  Ask(id, &added->second);
+  SendRequests(id, &added->second);
   return id;
 }
 
-std::optional<Result<chain::SignedStatement>> Statements::Take(Id id) {
+std::optional<Result<chain::SignedStatement>> Statements::TakeResult(Id id) {
   Collection& collection = collections_.at(id);
   if (!collection.verdict) {
     return std::nullopt;
   }
-  --open_;
+  --open_count_;
   collection.is_taken = true;
   chain::SignedStatement statement = std::exchange(collection.statement, {});
   const Status verdict = *collection.verdict;
@@ -55,7 +58,7 @@ std::optional<Result<chain::SignedStatement>> Statements::Take(Id id) {
   return verdict.ok() ? Result<chain::SignedStatement>(std::move(statement)) : verdict;
 }
 
-std::vector<NodeId> Statements::Awaited(const Collection& collection) const {
+std::vector<NodeId> Statements::PendingSigners(const Collection& collection) const {
   std::vector<NodeId> nodes;
   for (const auto& [node, signer] : collection.signers) {
     if (core_.IsPeer(node) && core_.election.Heard(node, core_.now) &&
@@ -66,9 +69,9 @@ std::vector<NodeId> Statements::Awaited(const Collection& collection) const {
   return nodes;
 }
 
-void Statements::Ask(Id id, Collection* collection) {
+void Statements::SendRequests(Id id, Collection* collection) {
   collection->asked_at = core_.now;
-  for (const NodeId node : Awaited(*collection)) {
+  for (const NodeId node : PendingSigners(*collection)) {
     core_.SendEarly(
         node, AskStatement{id, collection->head.size, collection->head.root, collection->question});
   }
@@ -77,7 +80,7 @@ void Statements::Ask(Id id, Collection* collection) {
 void Statements::OnAsk(NodeId from, const AskStatement& ask) {
   std::size_t open = 0;
   for (const Job& job : jobs_) {
-    if (job.asker == from && (job.id == ask.id || ++open == kMaxOpenStatements)) {
+    if (job.requester == from && (job.id == ask.id || ++open == kMaxOpenStatements)) {
       return;  // The peer asks again if it still needs the answer.
     }
   }
@@ -89,12 +92,13 @@ void Statements::OnAsk(NodeId from, const AskStatement& ask) {
   if (ask.is_disputed) {
     return Recheck(head, ask.question);
   }
-  jobs_.push_back({from, ask.id, Deadline(), {head, ask.question, /*keeps_values=*/false}});
+  jobs_.push_back({from, ask.id, NewDeadline(), {head, ask.question, /*keeps_values=*/false}});
   can_progress_ = true;
 }
 
 void Statements::Recheck(const chain::Head& head, const chain::Question& question) {
-  if (!recheck_ && !heads_.lists().empty() && head.size > heads_.lists().front().last &&
+  if (!recheck_ && !heads_.signer_lists().empty() &&
+      head.size > heads_.signer_lists().front().last_slot &&
       head.size <= core_.machine->applied() + 1) {
     recheck_ = Begin(head, question);
   }
@@ -103,20 +107,21 @@ void Statements::Recheck(const chain::Head& head, const chain::Question& questio
 void Statements::Notify(NodeId node, Dispute* dispute) {
   const AskStatement& ask = dispute->ask;
   core_.SendEarly(node, AskStatement{0, ask.size, ask.root, ask.question, /*is_disputed=*/true});
-  dispute->ask_at = core_.now + (dispute->replies + 1) * core_.AtLeast(kAskAgainAfter);
+  dispute->retry_at =
+      core_.now + (dispute->replies + 1) * core_.QuorumRttAtLeast(kStatementRetryInterval);
 }
 
-void Statements::Work(const StatementSources& sources, const std::function<bool()>& time_is_up) {
+void Statements::RunJobs(const StatementSources& sources, const std::function<bool()>& time_is_up) {
   using Progress = StatementMaker::Progress;
   // Run the jobs round-robin, so that a long job does not delay the others.
   for (std::size_t waiting = 0; waiting < jobs_.size();) {
     Job& job = jobs_.front();
     const Result<Progress> progress = job.maker.Step(*core_.machine, sources);
     if (progress.ok() && progress.value() != Progress::kDone) {
-      waiting = progress.value() == Progress::kWaits ? waiting + 1 : 0;
+      waiting = progress.value() == Progress::kWaiting ? waiting + 1 : 0;
       jobs_.splice(jobs_.end(), jobs_, jobs_.begin());
     } else {
-      Finish(&job, progress.status(), sources);
+      FinishJob(&job, progress.status(), sources);
       jobs_.pop_front();
       waiting = 0;
     }
@@ -128,16 +133,16 @@ void Statements::Work(const StatementSources& sources, const std::function<bool(
   can_progress_ = false;
 }
 
-void Statements::Finish(Job* job, const Status& status, const StatementSources& sources) {
+void Statements::FinishJob(Job* job, const Status& status, const StatementSources& sources) {
   StatementReply reply{.id = job->id, .refusal = status.message()};
   chain::SignedStatement statement;
   if (status.ok()) {
-    statement = job->maker.Take();
+    statement = job->maker.TakeStatement();
     reply.digest = chain::Sha256(statement.body);
     reply.signature = sources.sign(chain::TextToSign(job->maker.head(), reply.digest));
   }
-  if (job->asker != core_.options.self) {
-    return core_.SendEarly(job->asker, std::move(reply));
+  if (job->requester != core_.options.self) {
+    return core_.SendEarly(job->requester, std::move(reply));
   }
   const auto found = collections_.find(job->id);
   if (found == collections_.end() || found->second.verdict) {
@@ -153,12 +158,12 @@ void Statements::Finish(Job* job, const Status& status, const StatementSources& 
                  : status;
     return;
   }
-  const auto signer = collection.signers.find(job->asker);
-  if (signer == collection.signers.end() || signer->second.key != core_.options.key) {
-    collection.refusals[job->asker] = "the head does not name its key";
+  const auto signer = collection.signers.find(job->requester);
+  if (signer == collection.signers.end() || signer->second.key != core_.options.signer_key) {
+    collection.refusals[job->requester] = "the head does not name its key";
   }
   collection.statement = std::move(statement);
-  collection.answers[job->asker] = std::move(reply);
+  collection.answers[job->requester] = std::move(reply);
   Evaluate(&collection);
 }
 
@@ -225,7 +230,7 @@ void Statements::Evaluate(Collection* collection) {
                          majority->first};
       Notify(node, &disputes_[node]);
     }
-    Report(node, /*is_outvoted=*/true, collection);
+    RecordMismatch(node, /*is_outvoted=*/true, collection);
   }
   const auto own = collection->answers.find(self);
   if (collection->verdict || own == collection->answers.end()) {
@@ -236,10 +241,10 @@ void Statements::Evaluate(Collection* collection) {
     collection->verdict = Status::Ok();
   } else if (majority != by_digest.end()) {
     collection->verdict = Status::Integrity(mismatches_.at(self).message);
-  } else if (Awaited(*collection).empty() || core_.now >= collection->deadline) {
+  } else if (PendingSigners(*collection).empty() || core_.now >= collection->deadline) {
     for (const auto& [node, answer] : collection->answers) {
       if (answer.digest != own->second.digest) {
-        Report(node, /*is_outvoted=*/false, collection);
+        RecordMismatch(node, /*is_outvoted=*/false, collection);
       }
     }
     collection->verdict = ExplainFailure(*collection);
@@ -261,7 +266,7 @@ Status Statements::ExplainFailure(const Collection& collection) {
   return Status::Unavailable("no majority of the nodes has signed the answer" + reasons);
 }
 
-void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
+void Statements::RecordMismatch(NodeId node, bool is_outvoted, Collection* collection) {
   if (!collection->reported.insert(node).second) {
     return;
   }
@@ -275,15 +280,15 @@ void Statements::Report(NodeId node, bool is_outvoted, Collection* collection) {
     return;
   }
   if (node == self) {
-    std::erase_if(mismatches_, [](const auto& each) { return !each.second.is_outvoted; });
+    std::erase_if(mismatches_, [](const auto& entry) { return !entry.second.is_outvoted; });
   }
-  const std::string than = is_outvoted ? "the majority" : "node " + std::to_string(self);
+  const std::string reference = is_outvoted ? "the majority" : "node " + std::to_string(self);
   const std::string advice =
       is_outvoted ? ": check its memory and disk. Unless its log shows that it has rebuilt its "
                     "state, stop it, and run `cairn verify` on its directory"
                   : ", and either may be wrong: start the other nodes, and ask for the proof again";
   mismatches_[node] = {"node " + std::to_string(node) + " has computed another answer than " +
-                           than + " for a proof at slot " +
+                           reference + " for a proof at slot " +
                            std::to_string(collection->head.size - 1) + advice,
                        core_.now, is_outvoted};
 }
@@ -292,17 +297,18 @@ void Statements::Tick() {
   if (is_state_wrong_ && !core_.exit_reason) {
     return core_.Exit({ExitReason::Kind::kWrongState});
   }
-  if (recheck_ && Take(*recheck_)) {
+  if (recheck_ && TakeResult(*recheck_)) {
     recheck_.reset();
   }
   std::erase_if(jobs_, [this](const Job& job) {
     if (core_.now < job.deadline) {
       return false;
     }
-    const std::string reason = job.maker.delay().empty() ? "it is too busy" : job.maker.delay();
+    const std::string reason =
+        job.maker.wait_reason().empty() ? "it is too busy" : job.maker.wait_reason();
     const auto own = collections_.find(job.id);
-    if (job.asker != core_.options.self) {
-      core_.SendEarly(job.asker, StatementReply{.id = job.id, .refusal = reason});
+    if (job.requester != core_.options.self) {
+      core_.SendEarly(job.requester, StatementReply{.id = job.id, .refusal = reason});
     } else if (own != collections_.end() && !own->second.verdict) {
       own->second.verdict = Status::Unavailable("this node can't compute the answer: " + reason);
     }
@@ -312,27 +318,29 @@ void Statements::Tick() {
     if (!collection.verdict) {
       Evaluate(&collection);
     }
-    if (!collection.verdict && core_.now >= collection.asked_at + core_.AtLeast(kAskAgainAfter)) {
-      Ask(id, &collection);
+    if (!collection.verdict &&
+        core_.now >= collection.asked_at + core_.QuorumRttAtLeast(kStatementRetryInterval)) {
+      SendRequests(id, &collection);
     }
   }
   for (auto& [node, dispute] : disputes_) {
-    if (core_.now >= dispute.ask_at && core_.IsPeer(node) &&
+    if (core_.now >= dispute.retry_at && core_.IsPeer(node) &&
         core_.election.Heard(node, core_.now)) {
-      dispute.ask_at = core_.now + core_.AtLeast(kAskAgainAfter);
+      dispute.retry_at = core_.now + core_.QuorumRttAtLeast(kStatementRetryInterval);
       core_.SendEarly(node, dispute.ask);
     }
   }
-  std::erase_if(collections_, [this](const auto& each) {
-    const Collection& collection = each.second;
-    return collection.is_taken && (core_.now >= collection.deadline || Awaited(collection).empty());
+  std::erase_if(collections_, [this](const auto& entry) {
+    const Collection& collection = entry.second;
+    return collection.is_taken &&
+           (core_.now >= collection.deadline || PendingSigners(collection).empty());
   });
   for (auto& [node, mismatch] : mismatches_) {
     mismatch.is_repaired |=
-        !disputes_.contains(node) && comparison_.IsEqualSince(node, mismatch.at);
+        !disputes_.contains(node) && comparison_.IsEqualSince(node, mismatch.detected_at);
   }
-  std::erase_if(mismatches_, [this](const auto& each) {
-    return core_.now >= each.second.at + kMismatchShownFor;
+  std::erase_if(mismatches_, [this](const auto& entry) {
+    return core_.now >= entry.second.detected_at + kMismatchRetention;
   });
 }
 

@@ -35,7 +35,7 @@ class Statements {
   using Id = std::uint64_t;
   struct Mismatch {
     std::string message;
-    Micros at = 0;
+    Micros detected_at = 0;
     /// If false, the answer differs only from this node's, and either of the two may be wrong.
     bool is_outvoted = false;
     /// The node has since given the majority's answer, or had an equal state.
@@ -51,14 +51,14 @@ class Statements {
   [[nodiscard]] std::optional<Id> Begin(const chain::Head& head, const chain::Question& question);
   /// Returns nothing until the collection ends, which takes a few seconds at most. The result is
   /// kIntegrity if the majority contradicts this node.
-  [[nodiscard]] std::optional<Result<chain::SignedStatement>> Take(Id id);
+  [[nodiscard]] std::optional<Result<chain::SignedStatement>> TakeResult(Id id);
 
   /// Computes and signs answers until the time is up. Call in each turn while is_busy().
-  void Work(const StatementSources& sources, const std::function<bool()>& time_is_up);
+  void RunJobs(const StatementSources& sources, const std::function<bool()>& time_is_up);
   [[nodiscard]] bool is_busy() const { return !jobs_.empty(); }
   /// Returns whether RunJobs can make progress without a further event.
   [[nodiscard]] bool HasWork() const { return is_busy() && can_progress_; }
-  [[nodiscard]] bool IsIdle() const { return jobs_.empty() && open_ == 0; }
+  [[nodiscard]] bool IsIdle() const { return jobs_.empty() && open_count_ == 0; }
 
   void OnAsk(NodeId from, const AskStatement& ask);
   void OnReply(NodeId from, const StatementReply& reply);
@@ -71,7 +71,7 @@ class Statements {
 
  private:
   struct Job {
-    NodeId asker = 0;
+    NodeId requester = 0;
     Id id = 0;
     Micros deadline = 0;
     StatementMaker maker;
@@ -94,23 +94,23 @@ class Statements {
   struct Dispute {
     AskStatement ask;
     Hash digest;  // Of the majority's answer.
-    Micros ask_at = 0;
+    Micros retry_at = 0;
     unsigned replies = 0;
   };
 
-  [[nodiscard]] Micros Deadline() const;
+  [[nodiscard]] Micros NewDeadline() const;
   /// Returns the signers that have not replied, but can be expected to.
-  [[nodiscard]] std::vector<NodeId> Awaited(const Collection& collection) const;
-  void Ask(Id id, Collection* collection);
+  [[nodiscard]] std::vector<NodeId> PendingSigners(const Collection& collection) const;
+  void SendRequests(Id id, Collection* collection);
   /// Collects the answers to a disputed question, only to compare them with this node's.
   void Recheck(const chain::Head& head, const chain::Question& question);
   /// Notifies an outvoted peer, and schedules the next question to it.
   void Notify(NodeId node, Dispute* dispute);
-  void Finish(Job* job, const Status& status, const StatementSources& sources);
+  void FinishJob(Job* job, const Status& status, const StatementSources& sources);
   /// Compares the answers, and sets the verdict if it is known.
   void Evaluate(Collection* collection);
   [[nodiscard]] static Status ExplainFailure(const Collection& collection);
-  void Report(NodeId node, bool is_outvoted, Collection* collection);
+  void RecordMismatch(NodeId node, bool is_outvoted, Collection* collection);
 
   Core& core_;
   const Heads& heads_;
@@ -118,7 +118,7 @@ class Statements {
   std::list<Job> jobs_;
   bool can_progress_ = false;
   std::map<Id, Collection> collections_;
-  std::size_t open_ = 0;  // Collections whose result has not been taken.
+  std::size_t open_count_ = 0;  // Collections whose result has not been taken.
   std::map<NodeId, Mismatch> mismatches_;
   std::uint64_t mismatch_count_ = 0;
   std::map<NodeId, Dispute> disputes_;

@@ -16,7 +16,7 @@
 namespace cairn::replica {
 
 /// Bytes of a checkpoint's index in one message.
-inline constexpr std::size_t kIndexPieceBytes = 256 * 1024;
+inline constexpr std::size_t kIndexChunkBytes = 256 * 1024;
 
 /// The checkpoint at which a ledger begins. The ledger holds the blocks from `slot` on.
 struct Base {

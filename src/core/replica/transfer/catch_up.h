@@ -10,70 +10,70 @@
 
 #include "base/common/check.h"
 #include "core/paxos/message.h"
-#include "core/replica/transfer/arrivals.h"
+#include "core/replica/transfer/arrival_tracker.h"
 
 namespace cairn::replica {
 
 class CatchUp {
  public:
   /// `batch_blocks` is the maximum size of a batch, at least 1. `timeout` applies to each request.
-  CatchUp(std::size_t piece_blocks, Micros patience)
-      : piece_blocks_(piece_blocks), patience_(patience) {
-    CAIRN_CHECK(piece_blocks > 0, "a piece of the chain has blocks");
+  CatchUp(std::size_t batch_blocks, Micros timeout)
+      : batch_blocks_(batch_blocks), timeout_(timeout) {
+    CAIRN_CHECK(batch_blocks > 0, "a piece of the chain has blocks");
   }
 
-  void BePatient(Micros patience) { patience_ = patience; }
+  void SetTimeout(Micros timeout) { timeout_ = timeout; }
 
   /// A connected peer, and the last slot that it knows as decided.
   struct Source {
     NodeId node = 0;
     Slot decided = 0;
-    bool leads = false;
+    bool is_leader = false;
   };
-  struct Question {
+  struct FetchRequest {
     NodeId to = 0;
     paxos::Fetch fetch;
   };
   /// Returns the requests to send now. This node's log is decided up to `decided`.
-  std::vector<Question> Ask(Slot decided, const std::vector<Source>& sources, Micros now,
-                            const Arrivals& arrivals = {});
+  std::vector<FetchRequest> MakeRequests(Slot decided, const std::vector<Source>& sources,
+                                         Micros now, const ArrivalTracker& arrivals = {});
   /// Returns whether a slow message is arriving from a peer with a request in flight.
-  [[nodiscard]] bool IsArriving(const Arrivals& arrivals, Micros now) const;
+  [[nodiscard]] bool IsArriving(const ArrivalTracker& arrivals, Micros now) const;
   /// Stores blocks from a peer for TakeNext. Returns false if they were not requested.
-  bool Take(NodeId from, const std::vector<BlockPtr>& blocks, Micros now);
+  bool OnBlocks(NodeId from, const std::vector<BlockPtr>& blocks, Micros now);
   /// Returns the blocks that follow `decided`, if they have arrived. Call until it returns none.
-  std::vector<BlockPtr> Next(Slot decided);
+  std::vector<BlockPtr> TakeNext(Slot decided);
 
   /// Starts a pause if blocks of earlier turns have been learned. Call often, before MakeRequests.
   void OnIdle(Micros now);
 
-  [[nodiscard]] bool busy() const { return !pieces_.empty(); }
-  void Stop() { pieces_.clear(); }
+  [[nodiscard]] bool busy() const { return !batches_.empty(); }
+  void Stop() { batches_.clear(); }
 
  private:
-  struct Piece {
+  struct Batch {
     Slot last = 0;
-    NodeId asked = 0;  // The peer with the request in flight, or 0.
+    NodeId peer = 0;  // The peer with the request in flight, or 0.
     Micros asked_at = 0;
-    std::set<NodeId> not_from;  // Peers that timed out, or whose answer did not help.
+    std::set<NodeId> failed_peers;  // Peers that timed out, or whose answer did not help.
     std::vector<BlockPtr> blocks;
   };
-  void Forget(Slot decided);
+  void DropDecided(Slot decided);
   /// Moves the batch's slots after `last`, if any, into a new batch.
-  void SplitAfter(Slot last, Piece* piece);
-  [[nodiscard]] bool IsResting(Slot decided, Slot end, Micros now) const;
+  void SplitAfter(Slot last, Batch* batch);
+  [[nodiscard]] bool IsPaused(Slot decided, Slot end, Micros now) const;
   void Plan(Slot decided, const std::vector<Source>& sources);
-  [[nodiscard]] std::vector<NodeId> Able(Slot first, const Piece& piece,
-                                         const std::vector<Source>& sources) const;
-  [[nodiscard]] std::size_t AskedOf(NodeId node) const;
+  [[nodiscard]] std::vector<NodeId> EligiblePeers(Slot first, const Batch& batch,
+                                                  const std::vector<Source>& sources) const;
+  [[nodiscard]] std::size_t CountInFlight(NodeId node) const;
 
-  std::size_t piece_blocks_;
-  Micros patience_;
-  std::map<Slot, Piece> pieces_;  // By first slot, without gaps or overlaps.
-  Micros busy_since_ = 0;         // When the node began to learn blocks; 0 while it is idle.
-  Micros rest_until_ = 0;
+  std::size_t batch_blocks_;
+  Micros timeout_;
+  std::map<Slot, Batch> batches_;  // By first slot, without gaps or overlaps.
+  Micros busy_since_ = 0;          // When the node began to learn blocks; 0 while it is idle.
+  Micros paused_until_ = 0;
 
-  std::size_t blocks_per_message_ = piece_blocks_;  // Estimated from the last answer.
+  std::size_t blocks_per_message_ = batch_blocks_;  // Estimated from the last answer.
   // The last decided slots of this node and of the sources when the speed comparison began.
   Slot decided_at_start_ = 0;
   Slot end_at_start_ = 0;

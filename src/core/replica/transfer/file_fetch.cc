@@ -7,17 +7,17 @@ namespace cairn::replica {
 namespace {
 
 /// The next request is chosen among this many parts, which bounds the time of a call.
-constexpr std::size_t kPartsInView = 256;
+constexpr std::size_t kPartWindow = 256;
 /// After this many answers of the wrong length for one part, the index is assumed to be wrong.
-constexpr unsigned kMostMisfits = 3;
+constexpr unsigned kMaxWrongLengths = 3;
 
-std::uint32_t BitOfPeer(NodeId node) { return 1U << node; }
+std::uint32_t PeerBit(NodeId node) { return 1U << node; }
 
 }  // namespace
 
-Part PieceOfIndex(const FetchPart& ask, std::string_view index) {
+Part MakeIndexChunk(const FetchPart& ask, std::string_view index) {
   return {ask.slot, true, ask.at, index.size(),
-          ask.at < index.size() ? std::string(index.substr(ask.at, kIndexPieceBytes)) : ""};
+          ask.at < index.size() ? std::string(index.substr(ask.at, kIndexChunkBytes)) : ""};
 }
 
 FileFetch::FileFetch(const Base& base, Micros now) : base_(base), progress_at_(now) {}
@@ -25,152 +25,155 @@ FileFetch::FileFetch(const Base& base, Micros now) : base_(base), progress_at_(n
 FileFetch::FileFetch(const Base& base, checkpoint::IndexPtr index,
                      std::span<const std::size_t> parts, Micros now)
     : base_(base),
-      mends_(true),
+      is_repair_(true),
       progress_at_(now),
       index_(std::move(index)),
-      planned_(index_->parts()) {
-  Add(parts);
+      next_unplanned_(index_->part_count()) {
+  AddDamagedParts(parts);
 }
 
-void FileFetch::Add(std::span<const std::size_t> parts) {
+void FileFetch::AddDamagedParts(std::span<const std::size_t> parts) {
   for (const std::size_t part : parts) {
-    if (part < planned_) {
+    if (part < next_unplanned_) {
       wanted_.try_emplace(part);
     }
   }
 }
 
-std::vector<Outbound> FileFetch::Ask(std::span<const NodeId> peers, Micros patience, Micros now,
-                                     const Arrivals& arrivals) {
-  std::vector<Outbound> questions;
+std::vector<Outbound> FileFetch::MakeRequests(std::span<const NodeId> peers, Micros timeout,
+                                              Micros now, const ArrivalTracker& arrivals) {
+  std::vector<Outbound> requests;
   if (index_ == nullptr) {
-    if (!index_asked_at_ || now >= arrivals.Since(index_from_, *index_asked_at_) + patience) {
-      AskForIndex(peers, patience, now, &questions);
+    if (!index_asked_at_ || now >= arrivals.TimeoutStart(index_peer_, *index_asked_at_) + timeout) {
+      RequestIndex(peers, timeout, now, &requests);
     }
-    return questions;
+    return requests;
   }
   for (const auto& [node, peer] : peers_) {
-    if (!peer.asked.empty() && now >= arrivals.Since(node, peer.since) + patience) {
-      Fail(node, now);
+    if (!peer.in_flight.empty() &&
+        now >= arrivals.TimeoutStart(node, peer.last_activity) + timeout) {
+      MarkFailed(node, now);
     }
   }
-  while (planned_ < parts() && wanted_.size() < kPartsInView) {
-    wanted_.try_emplace(planned_++);
+  while (next_unplanned_ < parts() && wanted_.size() < kPartWindow) {
+    wanted_.try_emplace(next_unplanned_++);
   }
   // Assign parts round-robin, so that all peers share even a small file.
   for (bool more = true; more;) {
     more = false;
     for (const NodeId node : peers) {
-      const auto part = Rests(node, patience, now) ? std::nullopt : NextFor(node);
+      const auto part = IsBackingOff(node, timeout, now) ? std::nullopt : NextPartFor(node);
       if (part) {
-        Peer& peer = peers_[node];
-        peer.since = peer.asked.empty() ? now : peer.since;
-        peer.asked.insert(*part);
-        wanted_.at(*part).asked = node;
-        questions.push_back({node, FetchPart{base_.slot, base_.digest, false, *part}});
+        PeerState& peer = peers_[node];
+        peer.last_activity = peer.in_flight.empty() ? now : peer.last_activity;
+        peer.in_flight.insert(*part);
+        wanted_.at(*part).peer = node;
+        requests.push_back({node, FetchPart{base_.slot, base_.digest, false, *part}});
         more = true;
       }
     }
   }
-  return questions;
+  return requests;
 }
 
-bool FileFetch::Rests(NodeId node, Micros patience, Micros now) {
-  const Peer& peer = peers_[node];
-  return peer.failed && now - peer.since < patience;
+bool FileFetch::IsBackingOff(NodeId node, Micros timeout, Micros now) {
+  const PeerState& peer = peers_[node];
+  return peer.failed && now - peer.last_activity < timeout;
 }
 
-void FileFetch::AskForIndex(std::span<const NodeId> peers, Micros patience, Micros now,
-                            std::vector<Outbound>* questions) {
+void FileFetch::RequestIndex(std::span<const NodeId> peers, Micros timeout, Micros now,
+                             std::vector<Outbound>* requests) {
   if (index_asked_at_) {
-    Fail(index_from_, now);
+    MarkFailed(index_peer_, now);
     index_asked_at_.reset();
   }
   // Stay with a peer that answers. Otherwise prefer the peer that failed longest ago, or never.
   NodeId chosen = 0;
   for (const NodeId node : peers) {
-    if (node == index_from_ && !peers_[node].failed) {
+    if (node == index_peer_ && !peers_[node].failed) {
       chosen = node;
       break;
     }
-    if (!Rests(node, patience, now) && (chosen == 0 || peers_[node].since < peers_[chosen].since)) {
+    if (!IsBackingOff(node, timeout, now) &&
+        (chosen == 0 || peers_[node].last_activity < peers_[chosen].last_activity)) {
       chosen = node;
     }
   }
   if (chosen != 0) {
-    index_from_ = chosen;
+    index_peer_ = chosen;
     index_asked_at_ = now;
-    questions->push_back({chosen, FetchPart{base_.slot, base_.digest, true, NextPiece()}});
+    requests->push_back({chosen, FetchPart{base_.slot, base_.digest, true, NextIndexOffset()}});
   }
 }
 
-std::optional<std::size_t> FileFetch::NextFor(NodeId node) {
-  const Peer& peer = peers_[node];
-  if (peer.asked.size() >= (peer.failed ? 1 : kPartsAPeer)) {
+std::optional<std::size_t> FileFetch::NextPartFor(NodeId node) {
+  const PeerState& peer = peers_[node];
+  if (peer.in_flight.size() >= (peer.failed ? 1 : kMaxPartsPerPeer)) {
     return std::nullopt;
   }
   std::size_t bytes = 0;
-  for (const std::size_t part : peer.asked) {
-    bytes += index_->LengthOf(part);
+  for (const std::size_t part : peer.in_flight) {
+    bytes += index_->PartLength(part);
   }
-  const auto end = std::ranges::next(wanted_.begin(), kPartsInView, wanted_.end());
+  const auto end = std::ranges::next(wanted_.begin(), kPartWindow, wanted_.end());
   const auto next = std::find_if(wanted_.begin(), end, [&](const auto& part) {
-    return part.second.asked == 0 && (part.second.not_from & BitOfPeer(node)) == 0;
+    return part.second.peer == 0 && (part.second.failed_peers & PeerBit(node)) == 0;
   });
   if (next != end) {
-    const bool fits = bytes == 0 || bytes + index_->LengthOf(next->first) <= kBytesAPeer;
+    const bool fits = bytes == 0 || bytes + index_->PartLength(next->first) <= kMaxBytesPerPeer;
     return fits ? std::optional(next->first) : std::nullopt;
   }
-  if (peer.asked.empty()) {  // An idle peer may retry the parts that it failed to send.
+  if (peer.in_flight.empty()) {  // An idle peer may retry the parts that it failed to send.
     std::for_each(wanted_.begin(), end,
-                  [&](auto& part) { part.second.not_from &= ~BitOfPeer(node); });
+                  [&](auto& part) { part.second.failed_peers &= ~PeerBit(node); });
   }
   return std::nullopt;
 }
 
-void FileFetch::Take(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps) {
+void FileFetch::OnPart(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps) {
   if (part.slot != base_.slot || part.of_index != (index_ == nullptr)) {
     return;
   }
   if (part.of_index) {
-    TakeIndex(from, part, now, steps);
+    HandleIndexChunk(from, part, now, steps);
   } else {
-    TakePart(from, part, now, steps);
+    HandleFilePart(from, part, now, steps);
   }
 }
 
-void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
-                          std::vector<FileStep>* steps) {
+void FileFetch::HandleIndexChunk(NodeId from, const Part& chunk, Micros now,
+                                 std::vector<FileStep>* steps) {
   // Only the last chunk may be short, which also bounds the number of chunks.
   const bool fits =
-      piece.at < piece.index_bytes && piece.index_bytes <= checkpoint::kMaxIndexBytes &&
-      piece.bytes.size() == std::min<std::uint64_t>(kIndexPieceBytes, piece.index_bytes - piece.at);
-  if (piece.at != NextPiece() || (!fits && from != index_from_)) {
+      chunk.at < chunk.index_bytes && chunk.index_bytes <= checkpoint::kMaxIndexBytes &&
+      chunk.bytes.size() == std::min<std::uint64_t>(kIndexChunkBytes, chunk.index_bytes - chunk.at);
+  if (chunk.at != NextIndexOffset() || (!fits && from != index_peer_)) {
     return;
   }
   index_asked_at_.reset();
-  index_from_ = from;
+  index_peer_ = from;
   if (!fits) {
-    Fail(from, now);
+    MarkFailed(from, now);
     return;
   }
   peers_[from].failed = false;
-  if (!index_so_far_) {
-    index_so_far_.emplace(piece.index_bytes);
-    index_begun_by_ = from;
+  if (!index_parser_) {
+    index_parser_.emplace(chunk.index_bytes);
+    index_first_peer_ = from;
   }
-  const bool goes_on =
-      index_so_far_->bytes() == piece.index_bytes && index_so_far_->Add(piece.bytes).ok();
-  if (goes_on && NextPiece() < piece.index_bytes) {
+  const bool continues =
+      index_parser_->total_bytes() == chunk.index_bytes && index_parser_->Add(chunk.bytes).ok();
+  if (continues && NextIndexOffset() < chunk.index_bytes) {
     progress_at_ = now;
     return;
   }
   Result<checkpoint::IndexPtr> index =
-      goes_on ? index_so_far_->Finish() : Status::Integrity("a piece does not continue the index");
-  index_so_far_.reset();
-  if (!index.ok() || !index.value()->Expect(base_.slot, base_.digest).ok()) {
+      continues ? index_parser_->Finish()
+                : Status::Integrity("a piece does not continue the index");
+  index_parser_.reset();
+  if (!index.ok() || !index.value()->CheckSlotAndDigest(base_.slot, base_.digest).ok()) {
     // Blame the first sender. If another peer sent the end, that peer is asked for the whole index.
-    Fail(index_begun_by_, now);
+    MarkFailed(index_first_peer_, now);
     return;
   }
   progress_at_ = now;
@@ -178,52 +181,54 @@ void FileFetch::TakeIndex(NodeId from, const Part& piece, Micros now,
   steps->push_back({FileStep::Kind::kBegin, index_});
 }
 
-void FileFetch::TakePart(NodeId from, const Part& part, Micros now, std::vector<FileStep>* steps) {
+void FileFetch::HandleFilePart(NodeId from, const Part& part, Micros now,
+                               std::vector<FileStep>* steps) {
   const auto found = wanted_.find(part.at);
   if (found == wanted_.end()) {
     return;
   }
-  Wanted& wanted = found->second;
-  if (!part.bytes.empty() && index_->Check(part.at, part.bytes).ok()) {
+  WantedPart& wanted = found->second;
+  if (!part.bytes.empty() && index_->CheckPart(part.at, part.bytes).ok()) {
     // Accept a valid answer even if its request has timed out.
-    if (wanted.asked != 0) {
-      peers_[wanted.asked].asked.erase(part.at);
+    if (wanted.peer != 0) {
+      peers_[wanted.peer].in_flight.erase(part.at);
     }
     wanted_.erase(found);
     peers_[from].failed = false;
-    peers_[from].since = progress_at_ = now;
+    peers_[from].last_activity = progress_at_ = now;
     steps->push_back(
-        {mends_ ? FileStep::Kind::kMend : FileStep::Kind::kPart, index_, part.at, part.bytes});
-    if (!mends_ && complete()) {
+        {is_repair_ ? FileStep::Kind::kMend : FileStep::Kind::kPart, index_, part.at, part.bytes});
+    if (!is_repair_ && complete()) {
       steps->push_back({FileStep::Kind::kFinish, index_});
     }
     return;
   }
-  if (wanted.asked != from) {
+  if (wanted.peer != from) {
     return;
   }
-  Fail(from, now);
-  const bool misfit = !part.bytes.empty() && part.bytes.size() != index_->LengthOf(part.at);
-  if (misfit && !mends_ && ++wanted.misfits == kMostMisfits) {
+  MarkFailed(from, now);
+  const bool has_wrong_length =
+      !part.bytes.empty() && part.bytes.size() != index_->PartLength(part.at);
+  if (has_wrong_length && !is_repair_ && ++wanted.wrong_lengths == kMaxWrongLengths) {
     // The digest does not cover the lengths, so restart with the index of another peer.
     for (const auto& [node, peer] : peers_) {
-      Fail(node, node == index_from_ ? now : 0);
+      MarkFailed(node, node == index_peer_ ? now : 0);
     }
     index_ = nullptr;
     wanted_.clear();
-    planned_ = 0;
+    next_unplanned_ = 0;
   }
 }
 
-void FileFetch::Fail(NodeId node, Micros now) {
-  Peer& peer = peers_[node];
-  for (const std::size_t part : std::exchange(peer.asked, {})) {
-    Wanted& wanted = wanted_.at(part);
-    wanted.asked = 0;
-    wanted.not_from |= BitOfPeer(node);
+void FileFetch::MarkFailed(NodeId node, Micros now) {
+  PeerState& peer = peers_[node];
+  for (const std::size_t part : std::exchange(peer.in_flight, {})) {
+    WantedPart& wanted = wanted_.at(part);
+    wanted.peer = 0;
+    wanted.failed_peers |= PeerBit(node);
   }
   peer.failed = true;
-  peer.since = now;
+  peer.last_activity = now;
 }
 
 }  // namespace cairn::replica

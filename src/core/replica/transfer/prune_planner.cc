@@ -10,7 +10,7 @@ namespace {
 /// A leader waits this many election timeouts before it replaces a checkpoint. Each consecutive
 /// replacement doubles the wait, up to about five minutes: a cause such as a full disk may persist.
 constexpr Micros kElectionsToReplace = 4;
-constexpr unsigned kMostReplaceDoublings = 8;
+constexpr unsigned kMaxReplaceDoublings = 8;
 
 }  // namespace
 
@@ -18,24 +18,24 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
   const Slot slot = core.machine->retention().pending.slot;
   CheckpointVotes votes{.quorum = paxos::QuorumSize(core.members())};
   std::vector<Hash> digests;
-  const auto count = [&](const Hash& its_digest, bool is_taking) {
-    if (its_digest.IsZero()) {
-      ++(is_taking ? votes.coming : votes.lost);
+  const auto count = [&](const Hash& voter_digest, bool is_taking) {
+    if (voter_digest.IsZero()) {
+      ++(is_taking ? votes.in_progress : votes.failed);
       return;
     }
-    digests.push_back(its_digest);
-    const auto named = static_cast<std::size_t>(std::ranges::count(digests, its_digest));
-    if (named > votes.named) {
-      votes.named = named;
-      votes.digest = its_digest;
+    digests.push_back(voter_digest);
+    const auto matching = static_cast<std::size_t>(std::ranges::count(digests, voter_digest));
+    if (matching > votes.matching) {
+      votes.matching = matching;
+      votes.digest = voter_digest;
     }
   };
-  for (const Member& member : core.members().all) {
-    if (!member.votes()) {
+  for (const Member& member : core.members().entries) {
+    if (!member.is_voter()) {
       continue;
     }
     const paxos::Heartbeat* const last = core.election.Last(member.id);
-    const bool counts = core.IsThere(member.id) && core.Votes(member.id);
+    const bool counts = core.IsConnected(member.id) && core.Votes(member.id);
     if (counts && member.id == core.options.self) {
       count(digest, taking);
     } else if (!counts || (last->full && last->tip < slot)) {
@@ -43,7 +43,7 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
     } else if (last->checkpoint == slot) {
       count(last->digest, last->taking);
     } else {
-      ++votes.coming;  // Or the voter is ahead, and this node will soon learn the outcome.
+      ++votes.in_progress;  // Or the voter is ahead, and this node will soon learn the outcome.
     }
   }
   return votes;
@@ -51,13 +51,13 @@ CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest, bool 
 
 void PrunePlanner::OnApplied(const Block& block) {
   const kv::Retention& retention = core_.machine->retention();
-  bytes_ += block.encoded.size();
+  block_bytes_ += block.encoded.size();
   if (retention.pending.slot == block.slot()) {
-    bytes_to_pending_ = bytes_;
+    bytes_to_pending_ = block_bytes_;
     replace_at_.reset();
   } else if (retention.agreed_at == block.slot()) {
-    bytes_ -= std::exchange(bytes_to_pending_, 0);
-    replaced_ = 0;
+    block_bytes_ -= std::exchange(bytes_to_pending_, 0);
+    replacements_ = 0;
   }
 }
 
@@ -71,9 +71,9 @@ bool PrunePlanner::IsDue(std::uint64_t last_bytes) const {
   const bool has_shrunk =
       live_bytes_ && last_bytes > 2 * *live_bytes_ + core_.options.checkpoint_bytes;
   return retention.policy.kind == RetentionPolicy::Kind::kPeriod ||
-         bytes_ >= std::max(core_.options.checkpoint_bytes, 2 * last_bytes) ||
+         block_bytes_ >= std::max(core_.options.checkpoint_bytes, 2 * last_bytes) ||
          (core_.machine->compacted() > retention.agreed.revision &&
-          (has_shrunk || !disks_.RoomForWrites()));
+          (has_shrunk || !disks_.HasSpaceForWrites()));
 }
 
 bool PrunePlanner::PolicyAllows() const {
@@ -90,53 +90,53 @@ bool PrunePlanner::PolicyAllows() const {
   return retention.ordered;
 }
 
-std::optional<Request> PrunePlanner::Conclude(const CheckpointVotes& votes) {
+std::optional<Request> PrunePlanner::NextRecordForPending(const CheckpointVotes& votes) {
   const kv::Retention& retention = core_.machine->retention();
-  if (votes.Agree() && PolicyAllows()) {
-    return PruneRequest({retention.pending.slot, votes.digest, retention.pending.revision});
+  if (votes.IsAgreed() && PolicyAllows()) {
+    return MakePruneRequest({retention.pending.slot, votes.digest, retention.pending.revision});
   }
   // A new checkpoint does not make different states equal, and it restarts a retention period. So
   // absent voters may return until the checkpoint is needed.
   const std::size_t may_return = PolicyAllows() ? 0 : votes.absent;
-  if (votes.lost == 0 || votes.named + votes.coming + may_return >= votes.quorum) {
+  if (votes.failed == 0 || votes.matching + votes.in_progress + may_return >= votes.quorum) {
     replace_at_.reset();
     return std::nullopt;
   }
   if (!replace_at_) {
-    replace_at_ = core_.now + (kElectionsToReplace * core_.ElectionTime() << replaced_);
+    replace_at_ = core_.now + (kElectionsToReplace * core_.ElectionTimeout() << replacements_);
   }
   if (core_.now < *replace_at_) {
     return std::nullopt;
   }
   replace_at_.reset();
-  replaced_ = std::min(replaced_ + 1, kMostReplaceDoublings);
-  return CheckpointRequest({retention.ordered});
+  replacements_ = std::min(replacements_ + 1, kMaxReplaceDoublings);
+  return MakeCheckpointRequest({retention.ordered});
 }
 
-std::string PrunePlanner::Waits(const CheckpointVotes& votes) const {
+std::string PrunePlanner::DescribeWait(const CheckpointVotes& votes) const {
   const kv::Retention& retention = core_.machine->retention();
   const std::string checkpoint = "the checkpoint of slot " + std::to_string(retention.pending.slot);
-  if (votes.named + votes.coming + votes.lost + votes.absent < votes.quorum) {
+  if (votes.matching + votes.in_progress + votes.failed + votes.absent < votes.quorum) {
     return "a majority with one digest for " + checkpoint + ": the states of the nodes differ";
   }
   if (!PolicyAllows()) {
     return retention.policy.kind == RetentionPolicy::Kind::kPeriod
-               ? checkpoint + " to be " + NameOfPolicy(retention.policy) + " old"
+               ? checkpoint + " to be " + FormatRetentionPolicy(retention.policy) + " old"
                : "a compaction to revision " + std::to_string(retention.pending.revision);
   }
-  if (!votes.MayAgree() && !votes.Agree() && !disks_.RoomForWrites()) {
+  if (!votes.MayAgree() && !votes.IsAgreed() && !disks_.HasSpaceForWrites()) {
     return "free space for " + checkpoint +
            ", which holds all keys: delete keys, or enlarge the disks";
   }
-  return votes.Agree()      ? "the leader to record " + checkpoint
+  return votes.IsAgreed()   ? "the leader to record " + checkpoint
          : votes.MayAgree() ? "a majority to write " + checkpoint
-         : votes.lost > 0   ? "a new checkpoint, because no majority could write " + checkpoint
+         : votes.failed > 0 ? "a new checkpoint, because no majority could write " + checkpoint
                             : "more nodes with the same digest for " + checkpoint;
 }
 
-bool AwaitsRetentionRecord(const Core& core) {
+bool HasUnappliedRetentionRecord(const Core& core) {
   for (Slot slot = core.machine->applied() + 1; slot <= core.log().tip(); ++slot) {
-    if (std::ranges::any_of(core.log().At(slot)->requests, IsOfRetention, &Request::op)) {
+    if (std::ranges::any_of(core.log().At(slot)->requests, IsRetentionOp, &Request::op)) {
       return true;
     }
   }

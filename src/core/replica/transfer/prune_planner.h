@@ -23,16 +23,17 @@ namespace cairn::replica {
 
 /// The voters' reports on the pending checkpoint. A voter with a minority digest is not counted.
 struct CheckpointVotes {
-  Hash digest = {};        ///< The digest that most voters report.
-  std::size_t named = 0;   ///< Voters that have a file with that digest.
-  std::size_t coming = 0;  ///< Voters that are writing the file, or have yet to apply its block.
-  std::size_t lost = 0;    ///< Voters that have passed the block without a file.
+  Hash digest = {};          ///< The digest that most voters report.
+  std::size_t matching = 0;  ///< Voters that have a file with that digest.
+  std::size_t in_progress =
+      0;                   ///< Voters that are writing the file, or have yet to apply its block.
+  std::size_t failed = 0;  ///< Voters that have passed the block without a file.
   std::size_t absent = 0;  ///< Voters that are disconnected, fenced, or too full to take the block.
   std::size_t quorum = 0;
 
-  [[nodiscard]] bool Agree() const { return named >= quorum; }
+  [[nodiscard]] bool IsAgreed() const { return matching >= quorum; }
   /// Returns whether the connected voters may still agree.
-  [[nodiscard]] bool MayAgree() const { return named + coming >= quorum; }
+  [[nodiscard]] bool MayAgree() const { return matching + in_progress >= quorum; }
 };
 
 /// `digest` and `taking` are this node's own report. Requires: a checkpoint is pending.
@@ -41,9 +42,9 @@ struct CheckpointVotes {
 
 class PrunePlanner {
  public:
-  /// No argument is owned. `block_bytes` is Recovered::block_bytes.
+  /// No argument is owned. `block_bytes` is RecoveredState::block_bytes.
   PrunePlanner(const Core& core, const Disks& disks, std::uint64_t block_bytes)
-      : core_(core), disks_(disks), bytes_(block_bytes) {}
+      : core_(core), disks_(disks), block_bytes_(block_bytes) {}
 
   void OnApplied(const Block& block);
   void SetLiveBytes(std::uint64_t bytes) { live_bytes_ = bytes; }
@@ -51,24 +52,24 @@ class PrunePlanner {
   /// Returns whether a checkpoint is due, given the last one's size. Requires: none is pending.
   [[nodiscard]] bool IsDue(std::uint64_t last_bytes) const;
   /// Returns the pending checkpoint's kPrune, or a kCheckpoint that replaces it, if either is due.
-  [[nodiscard]] std::optional<Request> Conclude(const CheckpointVotes& votes);
+  [[nodiscard]] std::optional<Request> NextRecordForPending(const CheckpointVotes& votes);
   /// Describes what the pending checkpoint waits for, for api::ReplicaStatus.
-  [[nodiscard]] std::string Waits(const CheckpointVotes& votes) const;
+  [[nodiscard]] std::string DescribeWait(const CheckpointVotes& votes) const;
 
  private:
   [[nodiscard]] bool PolicyAllows() const;
 
   const Core& core_;
   const Disks& disks_;
-  std::uint64_t bytes_;                 // Of the blocks above the agreed checkpoint.
+  std::uint64_t block_bytes_;           // Of the blocks above the agreed checkpoint.
   std::uint64_t bytes_to_pending_ = 0;  // The share of those up to the pending checkpoint.
   std::optional<std::uint64_t> live_bytes_;
   std::optional<Micros> replace_at_;  // Set while no quorum can have the pending checkpoint.
-  unsigned replaced_ = 0;             // Consecutive checkpoints that this node has replaced.
+  unsigned replacements_ = 0;         // Consecutive checkpoints that this node has replaced.
 };
 
 /// Returns whether the log holds an unapplied kRetain, kCheckpoint or kPrune. A leader seals one
 /// such record at a time, so that it plans each against the state to which it will be applied.
-[[nodiscard]] bool AwaitsRetentionRecord(const Core& core);
+[[nodiscard]] bool HasUnappliedRetentionRecord(const Core& core);
 
 }  // namespace cairn::replica

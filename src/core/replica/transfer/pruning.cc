@@ -5,12 +5,13 @@
 
 namespace cairn::replica {
 
-Pruning::Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered)
+Pruning::Pruning(Core& core, const Disks& disks, Installer& installer,
+                 const RecoveredState& recovered)
     : core_(core),
       disks_(disks),
-      install_(install),
+      installer_(installer),
       planner_(core, disks, recovered.block_bytes),
-      durable_(recovered.head.decided) {
+      durable_decided_(recovered.head.decided) {
   for (const HeldFile& file : recovered.files) {
     files_[file.slot] = file;
   }
@@ -22,21 +23,22 @@ bool Pruning::OnApplied(const Block& block) {
   if (retention().agreed_at != slot && retention().pending.slot != slot) {
     return false;
   }
-  Run();
+  Update();
   // A file that is still being written is the target, which has priority. A checkpoint below a
   // peer's base is outdated.
-  if (retention().pending.slot != slot || differs_ != 0 || taking_ != 0 || files_.contains(slot) ||
-      install_.Fetches(slot) || core_.GreatestBase() > slot || disks_.HasNone()) {
+  if (retention().pending.slot != slot || mismatch_slot_ != 0 || writing_slot_ != 0 ||
+      files_.contains(slot) || installer_.IsFetching(slot) || core_.MaxPeerBase() > slot ||
+      disks_.IsExhausted()) {
     return false;
   }
-  taking_ = slot;
-  install_.Avoid(taking_);
+  writing_slot_ = slot;
+  installer_.SetWritingSlot(writing_slot_);
   return true;
 }
 
-void Pruning::OnTaken(const HeldFile& file) {
-  if (taking_ == file.slot) {
-    taking_ = 0;
+void Pruning::OnCheckpointTaken(const HeldFile& file) {
+  if (writing_slot_ == file.slot) {
+    writing_slot_ = 0;
   }
   if (!file.digest.IsZero()) {
     files_[file.slot] = file;
@@ -45,51 +47,51 @@ void Pruning::OnTaken(const HeldFile& file) {
   }
 }
 
-void Pruning::Run() {
+void Pruning::Update() {
   const Slot base = core_.base.slot;
   files_.erase(files_.begin(), files_.lower_bound(base));
-  if (target_ && (target_->base.slot <= base || !HasOrTakes(target_->base.slot) ||
+  if (target_ && (target_->base.slot <= base || !HasOrIsWriting(target_->base.slot) ||
                   IsOrphan(target_->base.slot, target_->agreed_at))) {
     target_.reset();
   }
-  const Base agreed = Agreed();
-  if (!target_ && agreed.slot > base && HasOrTakes(agreed.slot) &&
+  const Base agreed = AgreedBase();
+  if (!target_ && agreed.slot > base && HasOrIsWriting(agreed.slot) &&
       !IsOrphan(agreed.slot, retention().agreed_at)) {
     target_ = Target{agreed, retention().agreed_at, core_.now};
   }
-  Compare(agreed.slot, agreed.digest);
+  CompareDigest(agreed.slot, agreed.digest);
   if (target_) {
-    Compare(target_->base.slot, target_->base.digest);
+    CompareDigest(target_->base.slot, target_->base.digest);
   }
   // With a retention period kPrune comes late, so look for a wrong state before it.
   if (const Slot pending = retention().pending.slot; pending != 0 && files_.contains(pending)) {
-    if (const CheckpointVotes votes = Votes(); votes.Agree()) {
-      Compare(pending, votes.digest);
+    if (const CheckpointVotes votes = CountVotes(); votes.IsAgreed()) {
+      CompareDigest(pending, votes.digest);
     }
   }
-  if (differs_ != 0) {
+  if (mismatch_slot_ != 0) {
     return;
   }
   DiscardUnneeded();
-  install_.Want(MustFetch() ? agreed : Base{});
-  install_.Avoid(taking_);
+  installer_.SetWantedFile(MustFetch() ? agreed : Base{});
+  installer_.SetWritingSlot(writing_slot_);
 }
 
 bool Pruning::MustFetch() const {
   const Slot slot = retention().agreed.slot;
-  return slot > core_.base.slot && !HasOrTakes(slot) && core_.GreatestBase() <= slot &&
+  return slot > core_.base.slot && !HasOrIsWriting(slot) && core_.MaxPeerBase() <= slot &&
          !IsOrphan(slot, retention().agreed_at);
 }
 
 bool Pruning::IsOrphan(Slot slot, Slot agreed_at) const {
   const std::vector<kv::Skip>& skips = core_.machine->skips().all();
-  return !skips.empty() && skips.back().slot >= agreed_at && core_.GreatestBase() < slot;
+  return !skips.empty() && skips.back().slot >= agreed_at && core_.MaxPeerBase() < slot;
 }
 
-void Pruning::Compare(Slot slot, const Hash& agreed) {
+void Pruning::CompareDigest(Slot slot, const Hash& agreed) {
   const auto file = files_.find(slot);
   if (slot > core_.base.slot && file != files_.end() && file->second.digest != agreed) {
-    differs_ = slot;
+    mismatch_slot_ = slot;
   }
 }
 
@@ -98,41 +100,42 @@ void Pruning::DiscardUnneeded() {
   const auto is_needed = [this](Slot slot) {
     return slot <= core_.base.slot || slot > core_.machine->applied() ||
            slot == retention().pending.slot || slot == retention().agreed.slot ||
-           (target_ && slot == target_->base.slot) || install_.Fetches(slot);
+           (target_ && slot == target_->base.slot) || installer_.IsFetching(slot);
   };
   std::erase_if(files_, [&](const auto& file) {
-    const bool goes = !is_needed(file.first);
-    if (goes) {
+    const bool is_discarded = !is_needed(file.first);
+    if (is_discarded) {
       core_.effects.discard.push_back(file.first);
     }
-    return goes;
+    return is_discarded;
   });
   // The driver writes one file at a time, and only the target outranks the pending checkpoint. If
   // none is pending, finish the agreed file: a fetched copy would not test this node's state.
-  const bool is_target = target_ && taking_ == target_->base.slot;
-  const Slot next = retention().pending.slot != 0 ? retention().pending.slot : Agreed().slot;
-  if (taking_ != 0 && taking_ != next && !is_target) {
-    core_.effects.discard.push_back(std::exchange(taking_, 0));
+  const bool is_target = target_ && writing_slot_ == target_->base.slot;
+  const Slot next = retention().pending.slot != 0 ? retention().pending.slot : AgreedBase().slot;
+  if (writing_slot_ != 0 && writing_slot_ != next && !is_target) {
+    core_.effects.discard.push_back(std::exchange(writing_slot_, 0));
   }
 }
 
 std::optional<Base> Pruning::BaseToMove() const {
-  if (!target_ || !files_.contains(target_->base.slot) || NeedsWrite() || !Holdback().empty()) {
+  if (!target_ || !files_.contains(target_->base.slot) || NeedsWrite() ||
+      !DescribeMoveDelay().empty()) {
     return std::nullopt;
   }
   return target_->base;
 }
 
-std::string Pruning::Holdback() const {
+std::string Pruning::DescribeMoveDelay() const {
   // A node that catches up may not have applied the restore that makes its target an orphan. A
   // voter has applied it, because a restore replaces all incarnations.
   const bool is_voter =
-      core_.machine->members().Votes(core_.options.self, core_.options.incarnation);
+      core_.machine->members().IsVoter(core_.options.self, core_.options.incarnation);
   if (is_voter ? IsOrphan(target_->base.slot, target_->agreed_at)
-               : core_.GreatestBase() < target_->base.slot) {
+               : core_.MaxPeerBase() < target_->base.slot) {
     return "another node to prune to slot " + std::to_string(target_->base.slot);
   }
-  if (!disks_.HasRoom() || core_.now - target_->since >= core_.options.base_patience) {
+  if (!disks_.HasFreeSpace() || core_.now - target_->chosen_at >= core_.options.base_move_timeout) {
     return {};
   }
   // Wait for lagging peers, which would otherwise have to install one checkpoint after another.
@@ -143,13 +146,13 @@ std::string Pruning::Holdback() const {
     const bool is_behind = core_.election.Linked(node, core_.now)
                                ? last->decided < target_->base.slot && !last->full &&
                                      last->speaks >= target_->base.version
-                               : install_.ServesInstallOf(node);
+                               : installer_.IsServingInstall(node);
     if (is_behind) {
       return "node " + std::to_string(node) + " to reach slot " +
              std::to_string(target_->base.slot);
     }
   }
-  return held_ ? "a backup to end" : "";
+  return is_base_held_ ? "a backup to end" : "";
 }
 
 std::optional<Request> Pruning::NextRecord() {
@@ -157,20 +160,20 @@ std::optional<Request> Pruning::NextRecord() {
   const Slot last =
       files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot;
   if (retention().pending.slot != 0) {
-    record = planner_.Conclude(Votes());
+    record = planner_.NextRecordForPending(CountVotes());
   } else if (planner_.IsDue(FileAt(last).bytes)) {
-    record = CheckpointRequest();
+    record = MakeCheckpointRequest();
   }
-  return record && !AwaitsRetentionRecord(core_) ? record : std::nullopt;
+  return record && !HasUnappliedRetentionRecord(core_) ? record : std::nullopt;
 }
 
-bool Pruning::HasOrderFor(Slot slot) const {
+bool Pruning::HasForcedCheckpointFor(Slot slot) const {
   // Let an earlier request that makes progress finish, or requests could replace each other
   // forever.
-  return retention().ordered && (retention().pending.slot > slot || Votes().MayAgree());
+  return retention().ordered && (retention().pending.slot > slot || CountVotes().MayAgree());
 }
 
-Base Pruning::Agreed() const {
+Base Pruning::AgreedBase() const {
   const kv::Checkpoint& agreed = retention().agreed;
   return {agreed.slot, agreed.hash, retention().digest, agreed.version};
 }
@@ -180,36 +183,36 @@ HeldFile Pruning::FileAt(Slot slot) const {
   return file != files_.end() ? file->second : HeldFile{};
 }
 
-CheckpointVotes Pruning::Votes() const {
+CheckpointVotes Pruning::CountVotes() const {
   const Slot pending = retention().pending.slot;
-  return CountCheckpointVotes(core_, FileAt(pending).digest, taking_ == pending);
+  return CountCheckpointVotes(core_, FileAt(pending).digest, writing_slot_ == pending);
 }
 
-void Pruning::Tell(paxos::Heartbeat* heartbeat) const {
+void Pruning::FillHeartbeat(paxos::Heartbeat* heartbeat) const {
   heartbeat->checkpoint = retention().pending.slot;
   heartbeat->digest = FileAt(heartbeat->checkpoint).digest;
-  heartbeat->taking = taking_ != 0 && taking_ == heartbeat->checkpoint;
+  heartbeat->taking = writing_slot_ != 0 && writing_slot_ == heartbeat->checkpoint;
 }
 
-std::string Pruning::Waits() const {
+std::string Pruning::DescribeWait() const {
   if (target_) {
     return files_.contains(target_->base.slot)
-               ? Holdback()
+               ? DescribeMoveDelay()
                : "this node to write the checkpoint of slot " + std::to_string(target_->base.slot);
   }
   if (MustFetch()) {
     return "this node to fetch the checkpoint of slot " + std::to_string(retention().agreed.slot);
   }
-  return retention().pending.slot != 0 ? planner_.Waits(Votes()) : "";
+  return retention().pending.slot != 0 ? planner_.DescribeWait(CountVotes()) : "";
 }
 
-void Pruning::Report(api::ReplicaStatus* status) const {
+void Pruning::FillStatus(api::ReplicaStatus* status) const {
   status->policy = retention().policy;
   status->pending = retention().pending.slot;
   status->agreed = retention().agreed.slot;
   status->pending_bytes = FileAt(status->pending).bytes;
   status->base_bytes = FileAt(core_.base.slot).bytes;
-  status->pruning_waits = Waits();
+  status->pruning_waits = DescribeWait();
 }
 
 }  // namespace cairn::replica

@@ -18,7 +18,7 @@
 #include "api/status_report.h"
 #include "core/replica/core.h"
 #include "core/replica/disks.h"
-#include "core/replica/transfer/install.h"
+#include "core/replica/transfer/installer.h"
 #include "core/replica/transfer/prune_planner.h"
 
 namespace cairn::replica {
@@ -26,45 +26,45 @@ namespace cairn::replica {
 class Pruning {
  public:
   /// No argument is owned.
-  Pruning(Core& core, const Disks& disks, Install& install, const Recovered& recovered);
+  Pruning(Core& core, const Disks& disks, Installer& installer, const RecoveredState& recovered);
 
   /// Returns whether the driver must take a checkpoint of the current state.
   [[nodiscard]] bool OnApplied(const Block& block);
   /// Records a file that the driver has written. A zero digest means that the write failed.
-  void OnTaken(const HeldFile& file);
-  void OnFetched(const HeldFile& file) { files_[file.slot] = file; }
-  void OnLost(Slot slot) { files_.erase(slot); }
+  void OnCheckpointTaken(const HeldFile& file);
+  void OnFileFetched(const HeldFile& file) { files_[file.slot] = file; }
+  void OnFileLost(Slot slot) { files_.erase(slot); }
   void SetLiveBytes(std::uint64_t bytes) { planner_.SetLiveBytes(bytes); }
-  void HoldBase(bool held) { held_ = held; }
+  void HoldBase(bool held) { is_base_held_ = held; }
   /// Compares digests, chooses the target, and discards unneeded files. Call once per tick, and
   /// after a change of the files or the base.
-  void Run();
+  void Update();
   /// Returns the slot of a checkpoint whose local digest differs from the quorum's, or 0.
-  [[nodiscard]] Slot differs() const { return differs_; }
+  [[nodiscard]] Slot mismatch_slot() const { return mismatch_slot_; }
 
   /// Returns whether the ledger must record the decided slot, even with nothing else to write.
-  [[nodiscard]] bool NeedsWrite() const { return target_ && target_->agreed_at > durable_; }
-  void OnDurable(Slot decided) { durable_ = decided; }
+  [[nodiscard]] bool NeedsWrite() const { return target_ && target_->agreed_at > durable_decided_; }
+  void OnDurable(Slot decided) { durable_decided_ = decided; }
   /// See StateTransfer::BaseToMove.
   [[nodiscard]] std::optional<Base> BaseToMove() const;
 
   /// Returns the record that a leader should seal now, if any.
   [[nodiscard]] std::optional<Request> NextRecord();
   /// Returns whether an admin's request to prune up to `slot` must wait for the pending checkpoint.
-  [[nodiscard]] bool HasOrderFor(Slot slot) const;
+  [[nodiscard]] bool HasForcedCheckpointFor(Slot slot) const;
 
-  void Tell(paxos::Heartbeat* heartbeat) const;
-  void Report(api::ReplicaStatus* status) const;
+  void FillHeartbeat(paxos::Heartbeat* heartbeat) const;
+  void FillStatus(api::ReplicaStatus* status) const;
 
  private:
   struct Target {
     Base base = {};
     Slot agreed_at = 0;
-    Micros since = 0;
+    Micros chosen_at = 0;
   };
 
   [[nodiscard]] const kv::Retention& retention() const { return core_.machine->retention(); }
-  [[nodiscard]] Base Agreed() const;
+  [[nodiscard]] Base AgreedBase() const;
   /// Returns whether the node needs the agreed file, and a peer may have it.
   [[nodiscard]] bool MustFetch() const;
   /// Returns whether the quorum that had this file belongs to an earlier era. A restore or recovery
@@ -72,27 +72,27 @@ class Pruning {
   [[nodiscard]] bool IsOrphan(Slot slot, Slot agreed_at) const;
   /// Returns a zero digest if this node lacks the file.
   [[nodiscard]] HeldFile FileAt(Slot slot) const;
-  [[nodiscard]] bool HasOrTakes(Slot slot) const {
-    return files_.contains(slot) || taking_ == slot;
+  [[nodiscard]] bool HasOrIsWriting(Slot slot) const {
+    return files_.contains(slot) || writing_slot_ == slot;
   }
   /// Requires: a checkpoint is pending.
-  [[nodiscard]] CheckpointVotes Votes() const;
-  void Compare(Slot slot, const Hash& agreed);
+  [[nodiscard]] CheckpointVotes CountVotes() const;
+  void CompareDigest(Slot slot, const Hash& agreed);
   void DiscardUnneeded();
   /// Describes what delays the move to the target. Returns "" if nothing does.
-  [[nodiscard]] std::string Holdback() const;
-  [[nodiscard]] std::string Waits() const;
+  [[nodiscard]] std::string DescribeMoveDelay() const;
+  [[nodiscard]] std::string DescribeWait() const;
 
   Core& core_;
   const Disks& disks_;
-  Install& install_;
+  Installer& installer_;
   PrunePlanner planner_;
   std::map<Slot, HeldFile> files_;  // The base's file and later ones.
-  Slot taking_ = 0;                 // 0 while the driver writes no file.
+  Slot writing_slot_ = 0;           // 0 while the driver writes no file.
   std::optional<Target> target_;
-  Slot durable_;  // The decided slot in the ledger's head.
-  bool held_ = false;
-  Slot differs_ = 0;
+  Slot durable_decided_;  // The decided slot in the ledger's head.
+  bool is_base_held_ = false;
+  Slot mismatch_slot_ = 0;
 };
 
 }  // namespace cairn::replica

@@ -21,11 +21,11 @@ bool IsChain(const std::vector<BlockPtr>& blocks) {
 }  // namespace
 
 Repair::Repair(std::vector<Hole> holes) : holes_(std::move(holes)) {
-  Slot below = 0;
+  Slot previous_last = 0;
   for (const Hole& hole : holes_) {
-    CAIRN_CHECK(below < hole.first && hole.first <= hole.last,
+    CAIRN_CHECK(previous_last < hole.first && hole.first <= hole.last,
                 "holes are ascending and apart from each other");
-    below = hole.last;
+    previous_last = hole.last;
   }
 }
 
@@ -37,39 +37,40 @@ Slot Repair::missing() const {
   return missing;
 }
 
-Repair::Range Repair::Next() const {
-  CAIRN_CHECK(!whole(), "only what is lost is asked for");
+Repair::Range Repair::NextRange() const {
+  CAIRN_CHECK(!complete(), "only what is lost is asked for");
   // Request the upper end of a hole, because only there is the expected hash known.
   const Hole& hole = holes_.back();
-  return {hole.last - std::min(chunk_ - 1, hole.last - hole.first), hole.last};
+  return {hole.last - std::min(batch_blocks_ - 1, hole.last - hole.first), hole.last};
 }
 
-std::vector<BlockPtr> Repair::Take(const std::vector<BlockPtr>& blocks) {
-  std::vector<BlockPtr> taken;
-  if (whole() || !IsChain(blocks)) {
-    return taken;
+std::vector<BlockPtr> Repair::FillHoles(const std::vector<BlockPtr>& blocks) {
+  std::vector<BlockPtr> repaired;
+  if (complete() || !IsChain(blocks)) {
+    return repaired;
   }
-  const Range asked = Next();
+  const Range requested = NextRange();
   const Slot first = blocks.front()->slot();
   const Slot last = blocks.back()->slot();
-  if (first == asked.first && last < asked.last) {
-    chunk_ = last - first + 1;  // No more fit into a message, so request fewer to reach the end.
+  if (first == requested.first && last < requested.last) {
+    batch_blocks_ =
+        last - first + 1;  // No more fit into a message, so request fewer to reach the end.
   }
   for (auto hole = holes_.begin(); hole != holes_.end();) {
     const std::vector<BlockPtr> filled = Fill(&*hole, blocks);
-    taken.insert(taken.end(), filled.begin(), filled.end());
+    repaired.insert(repaired.end(), filled.begin(), filled.end());
     const bool closed = !filled.empty() && filled.front()->slot() == hole->first;
     if (!filled.empty()) {
-      chunk_ = std::min(chunk_ * 2, kLargestChunk);
+      batch_blocks_ = std::min(batch_blocks_ * 2, kMaxBatchBlocks);
       hole->last = filled.front()->slot() - 1;
       hole->hash = filled.front()->header.parent;
     }
     hole = closed ? holes_.erase(hole) : std::next(hole);
   }
-  return taken;
+  return repaired;
 }
 
-void Repair::StrikeBelow(Slot base) {
+void Repair::DropBelow(Slot base) {
   std::erase_if(holes_, [&](const Hole& hole) { return hole.last < base; });
   if (!holes_.empty()) {
     holes_.front().first = std::max(holes_.front().first, base);

@@ -16,7 +16,7 @@ class Repair {
   /// Requires: `holes` are ascending and do not overlap.
   explicit Repair(std::vector<Hole> holes);
 
-  [[nodiscard]] bool whole() const { return holes_.empty(); }
+  [[nodiscard]] bool complete() const { return holes_.empty(); }
   [[nodiscard]] const std::vector<Hole>& holes() const { return holes_; }
   /// Returns the number of missing blocks.
   [[nodiscard]] Slot missing() const;
@@ -27,19 +27,19 @@ class Repair {
     Slot last = 0;
   };
   /// Returns the slots to request next. Requires: !complete().
-  [[nodiscard]] Range Next() const;
+  [[nodiscard]] Range NextRange() const;
   /// Returns those of a peer's blocks that fill holes, and shrinks the holes. Returns none unless
   /// the blocks form a chain in slot order.
-  std::vector<BlockPtr> Take(const std::vector<BlockPtr>& blocks);
+  std::vector<BlockPtr> FillHoles(const std::vector<BlockPtr>& blocks);
   /// Stops tracking the blocks below the ledger's new base.
-  void StrikeBelow(Slot base);
+  void DropBelow(Slot base);
 
  private:
   std::vector<BlockPtr> Fill(Hole* hole, const std::vector<BlockPtr>& blocks);
 
   std::vector<Hole> holes_;
-  Slot chunk_ = kLargestChunk;  // How many blocks a peer seems to send at a time.
-  static constexpr Slot kLargestChunk = 256;
+  Slot batch_blocks_ = kMaxBatchBlocks;  // How many blocks a peer seems to send at a time.
+  static constexpr Slot kMaxBatchBlocks = 256;
 };
 
 }  // namespace cairn::replica

@@ -6,7 +6,7 @@ namespace cairn::replica {
 
 std::variant<std::monostate, Base, ServeBlocks> AnswerToFetch(NodeId from,
                                                               const paxos::Fetch& fetch,
-                                                              ClusterVersion supports,
+                                                              ClusterVersion supported_version,
                                                               const Base& base,
                                                               const LedgerHead& head) {
   const Slot last = std::min(fetch.last, fetch.by_hash ? head.tip : head.decided);
@@ -18,16 +18,16 @@ std::variant<std::monostate, Base, ServeBlocks> AnswerToFetch(NodeId from,
     return ServeBlocks{from, std::max(fetch.from, base.slot), last, head.decided, fetch.by_hash};
   }
   // A release that is too old for the base learns that from the heartbeats, and reports it.
-  if (base.hash.IsZero() || supports < base.version) {
+  if (base.hash.IsZero() || supported_version < base.version) {
     return {};
   }
   return base;
 }
 
-std::optional<LedgerWrite> WriteOfInstall(LedgerWrite write, const NewBase& base,
-                                          const std::optional<Hash>& own) {
+std::optional<LedgerWrite> MakeInstallWrite(LedgerWrite write, const NewBase& base,
+                                            const std::optional<Hash>& own_hash) {
   const Slot slot = base.block->slot();
-  const bool contradicts = own && *own != base.block->hash;
+  const bool contradicts = own_hash && *own_hash != base.block->hash;
   if (slot > write.head.decided) {
     write.head.decided = slot;
     write.head.tip = contradicts ? slot : std::max(write.head.tip, slot);

@@ -20,7 +20,7 @@
 
 #include "core/paxos/election.h"
 #include "core/replica/effects.h"
-#include "core/replica/fencing/peer_memory.h"
+#include "core/replica/fencing/peer_run_tracker.h"
 #include "core/replica/transfer/file_fetch.h"
 #include "core/replica/transfer/repair.h"
 
@@ -32,39 +32,40 @@ class StartupTransfer {
     Incarnation incarnation = 0;
     Stamp stamp;  ///< Sent with every message.
     Hash era = {};
-    ClusterVersion supports = kNewestVersion;
+    ClusterVersion supported_version = kNewestVersion;
     std::vector<NodeId> peers;  ///< Not empty.
     LedgerHead head;
     std::vector<Hole> holes;
     Base base;  ///< Its hash is zero if the file can't be opened.
     /// The lowest slot that the replay reads. If empty, only the base is repaired.
-    std::optional<Slot> needed;
+    std::optional<Slot> replay_from;
     /// Returns the hash of the ledger's block at the slot, or nothing if that block can't be read.
     std::function<std::optional<Hash>(Slot)> read_hash;
   };
   enum class Outcome : std::uint8_t {
-    kComplete,    ///< The ledger and its base have all that the replay needs.
-    kNewBase,     ///< The last write installs a later base.
-    kGiveUp,      ///< The node must set its ledger aside, and take a new incarnation.
-    kOtherChain,  ///< The peers' base contradicts a decided block of this node.
+    kComplete,       ///< The ledger and its base have all that the replay needs.
+    kNewBase,        ///< The last write installs a later base.
+    kGiveUp,         ///< The node must set its ledger aside, and take a new incarnation.
+    kChainMismatch,  ///< The peers' base contradicts a decided block of this node.
   };
 
   /// Returns whether a replay from slot `replay_from` would hit one of these holes.
-  [[nodiscard]] static bool LacksBlocks(std::span<const Hole> holes, std::optional<Slot> needed) {
-    return needed && !holes.empty() && holes.back().last >= *needed;
+  [[nodiscard]] static bool LacksBlocks(std::span<const Hole> holes,
+                                        std::optional<Slot> replay_from) {
+    return replay_from && !holes.empty() && holes.back().last >= *replay_from;
   }
 
   StartupTransfer(Options options, Micros now);
 
   /// Starts to fetch the base, whose file can't be opened. If the file `exists`, only its index is
   /// fetched at first (FileStep::Kind::kRepairIndex), so that its intact parts are kept.
-  void NoteUnreadableBase(bool exists);
+  void OnUnreadableBase(bool exists);
   /// Starts to fetch the damaged parts, if any, of the base's file, which is open.
-  void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
+  void OnDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts);
 
   void Step(const Inbound& inbound, Micros now);
   /// See StateTransfer::OnMessageProgress.
-  void NoteArriving(NodeId peer, Micros at) { arrivals_.Note(peer, at); }
+  void OnMessageProgress(NodeId peer, Micros time) { arrivals_.Record(peer, time); }
   void Tick(Micros now);
   /// Returns effects in `write`, `after_sync`, `serve`, `serve_parts` and `file`. Carry them out
   /// before calling any function other than OnDurable and OnFileStored.
@@ -77,22 +78,24 @@ class StartupTransfer {
   /// Returns nothing while the transfer continues. Call after the effects are carried out.
   [[nodiscard]] std::optional<Outcome> outcome() const;
   /// Returns whether a peer has recently reported that this node's disk is stale (R7).
-  [[nodiscard]] bool IsAccused() const;
+  [[nodiscard]] bool IsReportedStale() const;
   [[nodiscard]] const Stamp& stamp() const { return options_.stamp; }
   [[nodiscard]] const Repair& repair() const { return repair_; }
   /// Returns the checkpoint fetch in progress, if any.
   [[nodiscard]] const std::optional<FileFetch>& fetch() const { return fetch_; }
 
  private:
-  [[nodiscard]] bool LacksBlocks() const { return LacksBlocks(repair_.holes(), options_.needed); }
+  [[nodiscard]] bool LacksBlocks() const {
+    return LacksBlocks(repair_.holes(), options_.replay_from);
+  }
   /// Returns the slot that a peer's base must exceed to replace what is missing.
   [[nodiscard]] Slot HighestMissing() const;
   [[nodiscard]] bool MustGiveUp() const;
-  void OnHeartbeat(NodeId from, const paxos::Heartbeat& beat);
+  void OnHeartbeat(NodeId from, const paxos::Heartbeat& heartbeat);
   void OnFetch(NodeId from, const paxos::Fetch& fetch);
   void OnBlocks(const paxos::Blocks& blocks);
   void OnPart(NodeId from, const Part& part);
-  void AskForBlocks();
+  void RequestBlocks();
   void ChooseLaterBase();
   void InstallStoredBase();
 
@@ -101,32 +104,32 @@ class StartupTransfer {
   Effects effects_;
   std::optional<Outcome> outcome_;
 
-  PeerMemory peer_memory_{paxos::Timing().silence};
-  std::map<NodeId, std::uint64_t> runs_;
-  std::map<NodeId, ClusterVersion> supports_;  // From each peer's last heartbeat.
-  Slot greatest_base_ = 0;                     // The highest base in any heartbeat.
-  Micros first_accused_at_ = 0;
-  std::optional<Micros> last_accused_at_;
+  PeerRunTracker peer_memory_{paxos::Timing().silence};
+  std::map<NodeId, std::uint64_t> run_ids_;
+  std::map<NodeId, ClusterVersion> supported_versions_;  // From each peer's last heartbeat.
+  Slot max_peer_base_ = 0;                               // The highest base in any heartbeat.
+  Micros first_stale_report_ = 0;
+  std::optional<Micros> last_stale_report_;
   // During this period a leader with a majority was heard, and no missing data arrived.
-  Micros led_from_ = 0;
-  Micros led_until_ = 0;
+  Micros leader_seen_from_ = 0;
+  Micros leader_seen_until_ = 0;
 
-  Arrivals arrivals_;
+  ArrivalTracker arrivals_;
   Repair repair_;
-  NodeId asked_for_blocks_ = 0;  // The peer with the block request in flight, or 0.
-  Micros ask_for_blocks_at_ = 0;
+  NodeId block_peer_ = 0;  // The peer with the block request in flight, or 0.
+  Micros next_block_request_ = 0;
   std::size_t next_peer_ = 0;
   std::size_t unanswered_ = 0;  // Requests since the last useful block.
 
   bool lacks_base_ = false;
   bool base_exists_ = false;
   bool lacks_index_ = false;  // The next index that arrives repairs the existing file.
-  Micros ask_for_bases_at_ = 0;
+  Micros next_base_request_ = 0;
   std::map<NodeId, Base> offers_;
-  Base false_offer_;          // An offer whose file had a different block.
-  std::set<NodeId> holders_;  // The peers that understand FetchPart.
+  Base bad_offer_;               // An offer whose file had a different block.
+  std::set<NodeId> part_peers_;  // The peers that understand FetchPart.
   std::optional<FileFetch> fetch_;
-  BlockPtr stored_;  // The block of a later base whose file is durable.
+  BlockPtr stored_block_;  // The block of a later base whose file is durable.
 };
 
 }  // namespace cairn::replica

@@ -6,28 +6,28 @@
 
 namespace cairn::replica {
 
-StateTransfer::StateTransfer(Core& core, const Disks& disks, const Recovered& recovered,
+StateTransfer::StateTransfer(Core& core, const Disks& disks, const RecoveredState& recovered,
                              std::function<void()> on_overruled)
     : core_(core),
-      learner_(core, disks, recovered, std::move(on_overruled)),
-      install_(core, disks, learner_),
-      pruning_(core, disks, install_, recovered) {}
+      block_fetcher_(core, disks, recovered, std::move(on_overruled)),
+      installer_(core, disks, block_fetcher_),
+      pruning_(core, disks, installer_, recovered) {}
 
 void StateTransfer::OnCheckpointTaken(const HeldFile& file) {
-  pruning_.OnTaken(file);
+  pruning_.OnCheckpointTaken(file);
   RunPruning();
-  core_.beat_at = 0;  // Send heartbeats at once, because the leader waits for the digest.
+  core_.last_heartbeat_at = 0;  // Send heartbeats at once, because the leader waits for the digest.
 }
 
 void StateTransfer::OnFileStored(Slot slot, BlockPtr block) {
-  if (const std::optional<HeldFile> file = install_.OnFileStored(slot, std::move(block))) {
-    pruning_.OnFetched(*file);
+  if (const std::optional<HeldFile> file = installer_.OnFileStored(slot, std::move(block))) {
+    pruning_.OnFileFetched(*file);
     RunPruning();
   }
 }
 
 void StateTransfer::OnFileLost(Slot slot) {
-  pruning_.OnLost(slot);
+  pruning_.OnFileLost(slot);
   RunPruning();
 }
 
@@ -37,64 +37,64 @@ void StateTransfer::SetBase(const Base& base) {
   core_.base = base;
   // Drop pruned blocks from memory too, so that the node answers peers as it would after a restart.
   core_.acceptor.Trim(std::min(base.slot, core_.machine->applied()), 0, 0);
-  learner_.OnBaseMoved();
-  install_.OnBaseMoved();
+  block_fetcher_.OnBaseMoved();
+  installer_.OnBaseMoved();
   RunPruning();
 }
 
 void StateTransfer::Tick() {
-  learner_.Run(false);
-  learner_.AskForRepair();
+  block_fetcher_.Poll(false);
+  block_fetcher_.RequestLostBlocks();
   RunPruning();
-  install_.Run();
+  installer_.Tick();
 }
 
-void StateTransfer::Forget() {
-  learner_.ForgetPieces();
-  install_.Forget();
+void StateTransfer::Reset() {
+  block_fetcher_.CancelCatchUp();
+  installer_.Reset();
 }
 
 void StateTransfer::OnBase(NodeId from, const Base& base) {
   // A batch that begins below the peer's base would be requested in vain, even after its first
   // blocks are decided.
-  learner_.ForgetPieces();
-  install_.OnBase(from, base);
+  block_fetcher_.CancelCatchUp();
+  installer_.OnBase(from, base);
 }
 
 bool StateTransfer::PrepareWrite() {
   CAIRN_CHECK(!core_.exit_reason, "a replica that has stopped writes nothing");
-  if (install_.ready() && install_.LookAgain()) {
+  if (installer_.ready() && installer_.ConfirmInstall()) {
     core_.Exit({ExitReason::Kind::kInstalled});
     return true;
   }
-  return learner_.has_repaired() || pruning_.NeedsWrite();
+  return block_fetcher_.has_repaired() || pruning_.NeedsWrite();
 }
 
 void StateTransfer::CompleteWrite() {
-  core_.effects.write.repaired = learner_.TakeRepaired();
+  core_.effects.write.repaired = block_fetcher_.TakeRepaired();
   if (core_.exit_reason) {  // PrepareWrite has decided to install.
-    install_.AddBase(&core_.effects.write);
+    installer_.AddBase(&core_.effects.write);
     core_.effects.after_sync.clear();  // These may describe blocks that are never written.
     core_.effects.serve.clear();
   }
 }
 
 bool StateTransfer::OnApplied(const Block& block) {
-  const bool take = pruning_.OnApplied(block);
+  const bool must_take = pruning_.OnApplied(block);
   ExitIfStateIsWrong();
-  return take;
+  return must_take;
 }
 
 void StateTransfer::RunPruning() {
   if (!core_.exit_reason) {
-    pruning_.Run();
+    pruning_.Update();
     ExitIfStateIsWrong();
   }
 }
 
 void StateTransfer::ExitIfStateIsWrong() {
-  if (pruning_.differs() != 0 && !core_.exit_reason) {
-    core_.Exit({ExitReason::Kind::kWrongState, pruning_.differs()});
+  if (pruning_.mismatch_slot() != 0 && !core_.exit_reason) {
+    core_.Exit({ExitReason::Kind::kWrongState, pruning_.mismatch_slot()});
   }
 }
 

@@ -13,8 +13,8 @@
 
 #include "core/replica/core.h"
 #include "core/replica/disks.h"
-#include "core/replica/transfer/install.h"
-#include "core/replica/transfer/learner.h"
+#include "core/replica/transfer/block_fetcher.h"
+#include "core/replica/transfer/installer.h"
 #include "core/replica/transfer/pruning.h"
 
 namespace cairn::replica {
@@ -22,13 +22,13 @@ namespace cairn::replica {
 class StateTransfer {
  public:
   /// `core` and `disks` are not owned. See BlockFetcher for `on_overruled`.
-  StateTransfer(Core& core, const Disks& disks, const Recovered& recovered,
+  StateTransfer(Core& core, const Disks& disks, const RecoveredState& recovered,
                 std::function<void()> on_overruled);
 
   // Functions for the driver.
 
   /// Records that a slowly arriving message from the peer last made progress at `time`.
-  void NoteArriving(NodeId peer, Micros at) { learner_.NoteArriving(peer, at); }
+  void OnMessageProgress(NodeId peer, Micros time) { block_fetcher_.OnMessageProgress(peer, time); }
   /// Completes Effects::take with the durable file. A zero digest means that the write failed.
   void OnCheckpointTaken(const HeldFile& file);
   /// Completes FileStep::Kind::kFinish: the slot's file is durable and contains `block`. Pass null
@@ -38,11 +38,11 @@ class StateTransfer {
   void OnFileLost(Slot slot);
   /// Reports damaged parts of the base's file. The replica fetches them (FileStep::Kind::kMend), or
   /// a later checkpoint if no peer has them. May be called repeatedly.
-  void NoteDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts) {
-    install_.NoteDamagedBase(std::move(index), parts);
+  void OnDamagedBase(checkpoint::IndexPtr index, std::span<const std::size_t> parts) {
+    installer_.OnDamagedBase(std::move(index), parts);
   }
   /// Sets the bytes of Effects::file that are not stored yet. A large backlog pauses fetching.
-  void SetFileBacklog(std::size_t bytes) { install_.SetFileBacklog(bytes); }
+  void SetFileBacklog(std::size_t bytes) { installer_.SetFileBacklog(bytes); }
   /// Sets the estimated size of a checkpoint of the current state.
   void SetLiveBytes(std::uint64_t bytes) { pruning_.SetLiveBytes(bytes); }
   /// Sets whether a backup is reading from this node, which delays a move of the base.
@@ -56,26 +56,26 @@ class StateTransfer {
   /// Reports the ledger's new base (P3). Requires: its slot is decided, and not below the old base.
   void SetBase(const Base& base);
 
-  [[nodiscard]] const Learner& learner() const { return learner_; }
-  [[nodiscard]] const Install& install() const { return install_; }
+  [[nodiscard]] const BlockFetcher& block_fetcher() const { return block_fetcher_; }
+  [[nodiscard]] const Installer& installer() const { return installer_; }
   [[nodiscard]] const Pruning& pruning() const { return pruning_; }
 
   // Functions for the replica.
 
   void Tick();
   /// Drops everything that peers have offered and sent.
-  void Forget();
-  void OnFetch(NodeId from, const paxos::Fetch& fetch) { learner_.OnFetch(from, fetch); }
+  void Reset();
+  void OnFetch(NodeId from, const paxos::Fetch& fetch) { block_fetcher_.OnFetch(from, fetch); }
   /// Returns whether the decided slot has advanced.
   bool OnBlocks(NodeId from, const paxos::Blocks& blocks) {
-    return learner_.OnBlocks(from, blocks);
+    return block_fetcher_.OnBlocks(from, blocks);
   }
   void OnBase(NodeId from, const Base& base);
-  void OnFetchPart(NodeId from, const FetchPart& ask) { install_.OnFetchPart(from, ask); }
-  void OnPart(NodeId from, const Part& part) { install_.OnPart(from, part); }
-  void SetInStep(bool in_step) { learner_.SetInStep(in_step); }
-  void OnBehindSent() { learner_.OnBehindSent(); }
-  void FetchForCandidate(NodeId node) { learner_.FetchForCandidate(node); }
+  void OnFetchPart(NodeId from, const FetchPart& ask) { installer_.OnFetchPart(from, ask); }
+  void OnPart(NodeId from, const Part& part) { installer_.OnPart(from, part); }
+  void SetInSync(bool in_sync) { block_fetcher_.SetInSync(in_sync); }
+  void OnBehindSent() { block_fetcher_.OnBehindSent(); }
+  void FetchForCandidate(NodeId node) { block_fetcher_.FetchForCandidate(node); }
   [[nodiscard]] std::optional<Request> NextRecord() { return pruning_.NextRecord(); }
 
   /// Returns whether this turn needs a write. Call it before the acceptor's changes are taken.
@@ -85,17 +85,17 @@ class StateTransfer {
   void OnDurable(Slot decided) { pruning_.OnDurable(decided); }
   /// Returns whether the driver must take a checkpoint of the current state.
   [[nodiscard]] bool OnApplied(const Block& block);
-  void AfterApply() { learner_.OnApplied(); }
-  [[nodiscard]] bool HasWork() const { return install_.ready() || pruning_.NeedsWrite(); }
-  [[nodiscard]] bool busy() const { return learner_.busy() || install_.busy(); }
+  void AfterApply() { block_fetcher_.OnApplied(); }
+  [[nodiscard]] bool HasWork() const { return installer_.ready() || pruning_.NeedsWrite(); }
+  [[nodiscard]] bool busy() const { return block_fetcher_.busy() || installer_.busy(); }
 
  private:
   void RunPruning();
   void ExitIfStateIsWrong();
 
   Core& core_;
-  Learner learner_;
-  Install install_;
+  BlockFetcher block_fetcher_;
+  Installer installer_;
   Pruning pruning_;
 };
 

@@ -34,16 +34,16 @@ TEST(StatusJsonTest, AnUnreachableNodeHasTheSameFields) {
 
 TEST(EntryJsonTest, ALeaseIsNamedAsItIsTyped) {
   const text::Json json = EntryJson({.key = "k", .lease = 0xAB}, false);
-  EXPECT_EQ(ParseLease(json["lease"]), 0xABU);
+  EXPECT_EQ(ParseLeaseId(json["lease"]), 0xABU);
   EXPECT_FALSE(json.contains("value"));
 }
 
 TEST(EntryJsonTest, ALeaseCanBeTypedAsEtcdctlPrintsIt) {
-  EXPECT_EQ(ParseLease("ab"), 0xABU);
-  EXPECT_EQ(ParseLease("-000000000000002"), 0xFFFF'FFFF'FFFF'FFFEU);
-  EXPECT_EQ(ParseLease("-8000000000000000"), 0x8000'0000'0000'0000U);
+  EXPECT_EQ(ParseLeaseId("ab"), 0xABU);
+  EXPECT_EQ(ParseLeaseId("-000000000000002"), 0xFFFF'FFFF'FFFF'FFFEU);
+  EXPECT_EQ(ParseLeaseId("-8000000000000000"), 0x8000'0000'0000'0000U);
   for (const char* wrong : {"", "-", "-0", "--2", "-8000000000000001"}) {
-    EXPECT_FALSE(ParseLease(wrong)) << wrong;
+    EXPECT_FALSE(ParseLeaseId(wrong)) << wrong;
   }
 }
 

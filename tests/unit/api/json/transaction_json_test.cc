@@ -16,7 +16,7 @@ TEST(TransactionJsonTest, ComesBackAsItWas) {
   kv::RandomRequests random(1);
   for (int i = 0; i < 300; ++i) {
     const api::Transaction transaction = random.Transaction();
-    const auto read = ReadTransaction(Json::parse(text::Dump(TransactionJson(transaction))));
+    const auto read = ParseTransaction(Json::parse(text::Dump(TransactionJson(transaction))));
     ASSERT_TRUE(read.ok()) << read.status().message();
     EXPECT_EQ(read.value(), transaction);
   }
@@ -26,7 +26,7 @@ TEST(TransactionJsonTest, BytesThatAreNoTextAreBase64) {
   const api::Transaction transaction{.then = {api::TxnPut{.key = "\xff", .value = "\xfe"}}};
   const Json json = TransactionJson(transaction);
   EXPECT_EQ(json["then"][0]["put"]["base64"], "/w==");
-  EXPECT_EQ(ReadTransaction(json).value(), transaction);
+  EXPECT_EQ(ParseTransaction(json).value(), transaction);
 }
 
 TEST(TransactionJsonTest, AFieldThatNobodyReadsIsAnError) {
@@ -45,7 +45,7 @@ TEST(TransactionJsonTest, AFieldThatNobodyReadsIsAnError) {
            {R"({"compare":[{"key":"a","value":"1","version":1}]})", "has one of value, version"},
            {R"({"compare":[{"key":"a","value":"1","is":"~"}]})", "one of = != < >"},
            {R"({"compare":[{"key":{"base64":"?"},"value":"1"}]})", "neither a text nor"}}) {
-    const auto read = ReadTransaction(Json::parse(text));
+    const auto read = ParseTransaction(Json::parse(text));
     ASSERT_FALSE(read.ok()) << text;
     EXPECT_NE(read.status().message().find(words), std::string::npos) << read.status().message();
   }

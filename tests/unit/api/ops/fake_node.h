@@ -26,7 +26,7 @@ class FakeNode {
 
   /// Decides the request in a block of its own.
   api::Answer Apply(const Request& request) {
-    EXPECT_TRUE(!api::FindOperation(request.op)->of_clients || api::CheckRequest(request).ok());
+    EXPECT_TRUE(!api::FindOperation(request.op)->is_client_op || api::CheckRequest(request).ok());
     chain_.push_back(chain::Seal(machine_.applied() + 1, machine_.applied_hash(),
                                  1000 + machine_.applied(), {request}));
     const kv::Outcome outcome = machine_.Apply(*chain_.back()).at(0);
@@ -85,7 +85,7 @@ class FakeNode {
       const Step step = op->Next(now);
       if (step.kind == Step::Kind::kCall) {
         const std::optional<api::Answer> refusal = before ? before(*step.call) : std::nullopt;
-        op->Take(refusal ? *refusal : Answer(*step.call));
+        op->OnReply(refusal ? *refusal : Answer(*step.call));
       } else if (step.kind == Step::Kind::kWait) {
         now = step.until;
       } else {
@@ -94,7 +94,7 @@ class FakeNode {
     }
   }
   /// All entries up to the end, without the fields that only the past has.
-  Entries Drain(Compound* op) {
+  Entries Drain(CompositeOp* op) {
     Entries all;
     while (Pull(op)) {
       Append(op->entries(), &all);

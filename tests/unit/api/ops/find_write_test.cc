@@ -12,7 +12,7 @@ std::vector<api::View> AnswerFindWrite(FindWrite* op, const std::vector<api::Ran
   std::vector<api::View> views;
   for (Step step = op->Next(1); step.kind == Step::Kind::kCall; step = op->Next(1)) {
     views.push_back(std::get<api::RangeCall>(*step.call).view);
-    op->Take(parts.at(views.size() - 1));
+    op->OnReply(parts.at(views.size() - 1));
   }
   return views;
 }
@@ -26,8 +26,8 @@ TEST(FindWrite, ThePresentVersionNeedsNoIndex) {
     FindWrite op("k", at);
     EXPECT_EQ(AnswerFindWrite(&op, {PartWithVersion(20, 7)}), std::vector{api::View::kPresent});
     ASSERT_TRUE(op.status().ok());
-    EXPECT_EQ(op.found().slot, 20U);
-    EXPECT_EQ(op.found().revision, 7U);
+    EXPECT_EQ(op.receipt_call().slot, 20U);
+    EXPECT_EQ(op.receipt_call().revision, 7U);
   }
 }
 
@@ -36,8 +36,8 @@ TEST(FindWrite, AnEarlierVersionComesFromTheVersions) {
   EXPECT_EQ(AnswerFindWrite(&op, {PartWithVersion(20, 7), PartWithVersion(15, 4)}).back(),
             api::View::kVersions);
   ASSERT_TRUE(op.status().ok());
-  EXPECT_EQ(op.found().slot, 15U);
-  EXPECT_EQ(op.found().revision, 4U);
+  EXPECT_EQ(op.receipt_call().slot, 15U);
+  EXPECT_EQ(op.receipt_call().revision, 4U);
 }
 
 TEST(FindWrite, ARevisionInTheFutureIsNotTakenForThePresent) {

@@ -5,9 +5,9 @@
 namespace cairn::ops {
 namespace {
 
-class Twice final : public Compound {
+class Twice final : public CompositeOp {
  public:
-  Twice() : Compound(Terms()) {}
+  Twice() : CompositeOp(Timeouts()) {}
 
  private:
   void Advance() override {
@@ -19,7 +19,7 @@ class Twice final : public Compound {
   int outputs_ = 0;
 };
 
-TEST(Compound, PutsOutWhatComesWithItsEnd) {
+TEST(CompositeOp, PutsOutWhatComesWithItsEnd) {
   Twice op;
   EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
   EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
@@ -28,7 +28,7 @@ TEST(Compound, PutsOutWhatComesWithItsEnd) {
   EXPECT_TRUE(op.status().ok());
 }
 
-TEST(Compound, PutsOutNothingAfterCancel) {
+TEST(CompositeOp, PutsOutNothingAfterCancel) {
   Twice op;
   EXPECT_EQ(op.Next(0).kind, Step::Kind::kOutput);
   op.Cancel();

@@ -6,7 +6,7 @@
 #include <random>
 
 #include "api/compaction.h"
-#include "api/ops/versions.h"
+#include "api/ops/list_versions.h"
 #include "base/common/limits.h"
 #include "unit/api/ops/fake_node.h"
 
@@ -16,11 +16,11 @@ namespace {
 constexpr api::LeaseId kLease = 5;
 
 /// What etcd does with all entries in memory, before the limit.
-Entries Sorted(Entries all, const Shape& shape) {
+Entries Sorted(Entries all, const ScanShape& shape) {
   std::erase_if(all, [&](const api::Entry& entry) {
     const api::RevisionFilter& filter = shape.filter;
-    return entry.revision < filter.least ||
-           (filter.most_created != 0 && entry.created > filter.most_created);
+    return entry.revision < filter.min_revision ||
+           (filter.max_created != 0 && entry.created > filter.max_created);
   });
   const auto less = [&](const api::Entry& a, const api::Entry& b) {
     return shape.sort == SortBy::kKey       ? a.key < b.key
@@ -57,20 +57,20 @@ TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
     }
     node.limits.entries = 1 + below(6);
     node.limits.versions = 1 + below(30);
-    Query query{.from = below(2) == 0 ? "" : KeyOf(3),
-                .to = below(2) == 0 ? "" : KeyOf(13),
-                .shape = {.limit = below(2) * below(20),
-                          .keys_only = below(3) == 0,
-                          .count_only = below(8) == 0,
-                          .counts = below(2) == 0,
-                          .finds_next = below(2) == 0,
-                          .filter = {.least = below(3) / 2 * below(20),
-                                     .most_created = below(3) / 2 * below(20)},
-                          .sort = static_cast<SortBy>(below(2) * below(5)),
-                          .descending = below(2) == 0},
-                .lease = below(4) / 3 * kLease,
-                .memory = 1 + below(1000)};
-    const Shape& shape = query.shape;
+    ScanQuery query{.from = below(2) == 0 ? "" : KeyOf(3),
+                    .to = below(2) == 0 ? "" : KeyOf(13),
+                    .shape = {.limit = below(2) * below(20),
+                              .keys_only = below(3) == 0,
+                              .count_only = below(8) == 0,
+                              .wants_count = below(2) == 0,
+                              .wants_next = below(2) == 0,
+                              .filter = {.min_revision = below(3) / 2 * below(20),
+                                         .max_created = below(3) / 2 * below(20)},
+                              .sort = static_cast<SortBy>(below(2) * below(5)),
+                              .descending = below(2) == 0},
+                    .lease = below(4) / 3 * kLease,
+                    .max_buffer_bytes = 1 + below(1000)};
+    const ScanShape& shape = query.shape;
     const Revision revision = node.revision();
     Entries all = node.Present(query.from, query.to);
     std::erase_if(all,
@@ -83,7 +83,7 @@ TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
     }
     if (below(3) == 0) {
       query.revision = revision;
-      query.finds_present = true;
+      query.wants_current_revision = true;
       change();
     }
     const Revision present = node.revision();
@@ -97,13 +97,13 @@ TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
     for (int pass = 0; pass < 2; ++pass, scan.Restart()) {
       ASSERT_EQ(node.Drain(&scan), due);
       ASSERT_TRUE(scan.status().ok());
-      const Summary& found = scan.summary();
+      const ScanSummary& found = scan.summary();
       ASSERT_EQ(found.revision, revision);
-      ASSERT_EQ(found.present, present);
+      ASSERT_EQ(found.current_revision, present);
       ASSERT_EQ(found.returned, due.size());
-      ASSERT_TRUE(!(shape.counts || shape.count_only) || found.count == all.size());
-      ASSERT_TRUE(!(shape.counts || shape.finds_next) || found.more == next.has_value());
-      ASSERT_TRUE(!shape.finds_next || found.next == next);
+      ASSERT_TRUE(!(shape.wants_count || shape.count_only) || found.count == all.size());
+      ASSERT_TRUE(!(shape.wants_count || shape.wants_next) || found.more == next.has_value());
+      ASSERT_TRUE(!shape.wants_next || found.next == next);
     }
   }
 }
@@ -119,10 +119,11 @@ void FillLarge(FakeNode* node, int keys) {
 TEST(Scan, LoadsNoNeedlessValues) {
   FakeNode node;
   FillLarge(&node, 60);
-  for (const Shape& shape :
-       {Shape{.limit = 1, .counts = true, .descending = true}, Shape{.count_only = true},
-        Shape{.limit = 34, .counts = true}, Shape{.limit = 34, .finds_next = true},
-        Shape{.limit = 2, .counts = true, .sort = SortBy::kCreated}}) {
+  for (const ScanShape& shape :
+       {ScanShape{.limit = 1, .wants_count = true, .descending = true},
+        ScanShape{.count_only = true}, ScanShape{.limit = 34, .wants_count = true},
+        ScanShape{.limit = 34, .wants_next = true},
+        ScanShape{.limit = 2, .wants_count = true, .sort = SortBy::kCreated}}) {
     node.values = 0;
     Scan scan({.shape = shape});
     EXPECT_EQ(node.Drain(&scan).size(), shape.limit);
@@ -134,9 +135,10 @@ TEST(Scan, HoldsNoMoreThanItsMemoryAndOnePart) {
   FakeNode node;
   FillLarge(&node, 60);
   for (const Revision revision : {Revision{0}, node.revision()}) {
-    for (const Shape& shape : {Shape{}, Shape{.descending = true}, Shape{.sort = SortBy::kValue},
-                               Shape{.sort = SortBy::kRevision}}) {
-      Scan scan({.shape = shape, .revision = revision, .memory = 5000});
+    for (const ScanShape& shape :
+         {ScanShape{}, ScanShape{.descending = true}, ScanShape{.sort = SortBy::kValue},
+          ScanShape{.sort = SortBy::kRevision}}) {
+      Scan scan({.shape = shape, .revision = revision, .max_buffer_bytes = 5000});
       std::size_t held = 0;  // entries since the last call
       node.before = [&held](const api::CallBody&) { return held = 0, std::nullopt; };
       while (node.Pull(&scan)) {
@@ -157,7 +159,7 @@ TEST(Scan, SortsWithoutACallForEachValueAndReadsNoValueThrice) {
   ASSERT_EQ(node.Drain(&all).size(), 600U);
   const int one_pass = std::exchange(node.calls, 0);
   node.values = 0;
-  Scan scan({.shape = {.sort = SortBy::kRevision}, .memory = 100'000});
+  Scan scan({.shape = {.sort = SortBy::kRevision}, .max_buffer_bytes = 100'000});
   EXPECT_EQ(node.Drain(&scan).size(), 600U);
   EXPECT_LE(node.calls, 2 * one_pass);
   EXPECT_LE(node.values, 2 * 600);
@@ -168,7 +170,7 @@ TEST(Scan, ReadsOneKeyWithOneCall) {
   node.Put("k", "v");
   Scan scan({.from = "k",
              .to = api::KeyAfter("k"),
-             .shape = {.limit = 1, .counts = true, .descending = true}});
+             .shape = {.limit = 1, .wants_count = true, .descending = true}});
   EXPECT_EQ(node.Drain(&scan).size(), 1U);
   EXPECT_EQ(node.calls, 1);
 }
@@ -181,7 +183,7 @@ TEST(Scan, GoesOnAfterTheLongestKeyWithAKeyThatIsAllowed) {
     EXPECT_LE(std::get<api::RangeCall>(call).from.size(), kMaxKeyBytes);
     return std::nullopt;
   };
-  Scan scan({.shape = {.limit = 1, .counts = true}});
+  Scan scan({.shape = {.limit = 1, .wants_count = true}});
   node.Drain(&scan);
   EXPECT_EQ(scan.summary().count, 2U);
 }
@@ -201,14 +203,14 @@ TEST(Scan, SurvivesACompactionOnlyAfterItsFirstPart) {
   EXPECT_EQ(late.status().code(), Code::kCompacted);
 }
 
-TEST(Versions, ComeNewestFirstOverSeveralParts) {
+TEST(ListVersions, ComeNewestFirstOverSeveralParts) {
   FakeNode node;
   node.limits.blocks = 2;
   for (int i = 1; i <= 7; ++i) {
     node.Put("k", std::to_string(i));
   }
   for (const auto& [limit, due] : {std::pair(0U, "7654321"), std::pair(3U, "765")}) {
-    Versions versions("k", limit);
+    ListVersions versions("k", limit);
     std::string values;
     for (const api::Entry& entry : node.Drain(&versions)) {
       values += entry.value;

@@ -13,7 +13,7 @@ namespace {
 std::vector<api::TxnPart> PartsOf(FakeNode* node, Transact* transact) {
   std::vector<api::TxnPart> parts;
   while (node->Pull(transact)) {
-    const Piece& piece = transact->piece();
+    const OutputInfo& piece = transact->output_info();
     parts.resize(piece.index + 1);
     FakeNode::Append(transact->entries(), &parts.back().entries);
     parts.back().count = piece.count;
@@ -52,7 +52,7 @@ TEST(Transact, ReadsDeferredValuesAsTheTransactionSawThem) {
   Transact transact(
       &node.session,
       {.then = {api::TxnGet{{"t/1"}}, api::TxnPut{"t/1", "new"}, api::TxnGet{{"absent"}}}},
-      {{.counts = true}, {.counts = true}});
+      {{.wants_count = true}, {.wants_count = true}});
   transact.DeferValues();
   const std::vector<api::TxnPart> parts = PartsOf(&node, &transact);
   ASSERT_TRUE(transact.status().ok());
@@ -70,7 +70,8 @@ TEST(Transact, AnnouncesFurtherReadsOnlyIfItsResultMayLackEntries) {
       announced = announced || (write != nullptr && write->may_read_result);
       return std::nullopt;
     };
-    Transact transact(&node.session, std::move(transaction), std::vector<Shape>(defers ? 1 : 0));
+    Transact transact(&node.session, std::move(transaction),
+                      std::vector<ScanShape>(defers ? 1 : 0));
     if (defers) {
       transact.DeferValues();
     }
@@ -102,7 +103,7 @@ TEST(Transact, ReadsAgainWithinTheShapeOfTheGet) {
   FakeNode node;
   FillT(&node);
   Transact transact(&node.session, RangeBetweenPuts(),
-                    {{.limit = 2, .counts = true, .descending = true}});
+                    {{.limit = 2, .wants_count = true, .descending = true}});
   const api::TxnPart part = PartsOf(&node, &transact).at(1);
   ASSERT_EQ(part.entries.size(), 2U);
   EXPECT_EQ(part.entries[0].key + part.entries[1].key, "t/at/3");
@@ -117,7 +118,7 @@ TEST(Transact, HasItsOwnRevisionFromItsFirstChangeOn) {
                                              api::TxnPut{"k", "v"}, api::TxnGet{{"k"}}}});
   std::vector<Revision> revisions;
   while (node.Pull(&transact)) {
-    revisions.push_back(transact.piece().revision);
+    revisions.push_back(transact.output_info().revision);
   }
   EXPECT_EQ(revisions, (std::vector<Revision>{1, 1, 2, 2}));
   EXPECT_EQ(node.calls, 2);
@@ -134,7 +135,7 @@ TEST(Transact, ReadsFromThePastWhatAnotherNodeReturns) {
     SCOPED_TRACE(i);
     const Request request = random.Next();
     const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
-    if (request.op != cairn::Op::kTxn || !transaction.ok() || transaction->cuts_deletes) {
+    if (request.op != cairn::Op::kTxn || !transaction.ok() || transaction->truncates_deletes) {
       whole.Do(request.op, request.key, request.value);
       forgetful.Do(request.op, request.key, request.value);
       continue;

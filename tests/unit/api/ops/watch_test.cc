@@ -15,14 +15,14 @@ TEST(Watch, BeginsWithThePresentRevision) {
   Watch watch({.from = "k"});
   ASSERT_TRUE(node.Pull(&watch));
   EXPECT_TRUE(watch.entries().empty());
-  EXPECT_EQ(watch.position(), Position{node.revision()});
+  EXPECT_EQ(watch.position(), WatchPosition{node.revision()});
   node.Put("k", "after");
   ASSERT_TRUE(node.Pull(&watch));
   EXPECT_EQ(watch.entries().at(0).value, "after");
   node.Put("a", "elsewhere");
   ASSERT_TRUE(node.Pull(&watch));
   EXPECT_TRUE(watch.entries().empty());
-  EXPECT_EQ(watch.position(), Position{node.revision()});
+  EXPECT_EQ(watch.position(), WatchPosition{node.revision()});
 }
 
 TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
@@ -36,14 +36,14 @@ TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
     const Entries due = node.Present("k");
     const Revision before = node.revision();
     node.Do({.then = {api::TxnDelete{{"a", "z"}}}});
-    Watch watch({.from = "k", .after = Position{before}, .previous = true});
+    Watch watch({.from = "k", .after = WatchPosition{before}, .previous = true});
     Entries previous;
     while (watch.position().revision == before) {
       ASSERT_TRUE(node.Pull(&watch));
       ASSERT_EQ(watch.previous().size(), watch.entries().size());
       EXPECT_LE(watch.entries().size(), 3U);
       FakeNode::Append(watch.previous(), &previous);
-      EXPECT_EQ(watch.position().within(), previous.size() < due.size());
+      EXPECT_EQ(watch.position().is_mid_revision(), previous.size() < due.size());
       if ((variant & 4) != 0) {
         watch.Restart(watch.position());
       }
@@ -54,10 +54,10 @@ TEST(Watch, PassesALargeRevisionInPartsFromAnyPosition) {
 
 TEST(Watch, EndsIfARestoreHasLostTheRevisionThatItHasBegun) {
   FakeNode node;
-  node.Apply(VersionRequest(kSecondVersion));
+  node.Apply(MakeVersionRequest(kSecondVersion));
   node.Put("k", "kept");
-  Watch watch({.from = "k", .after = Position{.revision = node.revision(), .skip = 1}});
-  node.Apply(SkipRequest(1'000'000));
+  Watch watch({.from = "k", .after = WatchPosition{.revision = node.revision(), .skip = 1}});
+  node.Apply(MakeSkipRequest(1'000'000));
   node.Put("k", "new");
   EXPECT_FALSE(node.Pull(&watch));
   EXPECT_EQ(watch.status().code(), Code::kCompacted);
@@ -68,7 +68,7 @@ TEST(Watch, TakesPreviousValuesFromTheRevisionBefore) {
   FakeNode node;
   node.Put("k", "before");
   node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
-  Watch watch({.from = "k", .after = Position{2}, .previous = true});
+  Watch watch({.from = "k", .after = WatchPosition{2}, .previous = true});
   ASSERT_TRUE(node.Pull(&watch));
   ASSERT_EQ(watch.previous().size(), 2U);
   EXPECT_EQ(watch.previous()[0].value, "before");
@@ -77,13 +77,13 @@ TEST(Watch, TakesPreviousValuesFromTheRevisionBefore) {
 
 TEST(Watch, ReportsProgressAtOnceWhenItIsHurried) {
   FakeNode node;
-  Watch watch({.from = "k", .after = Position{1}});
+  Watch watch({.from = "k", .after = WatchPosition{1}});
   EXPECT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).wait_ms, 1000U);
-  watch.Hurry();
+  watch.RequestProgress();
   const Step step = watch.Next(0);
   ASSERT_EQ(step.kind, Step::Kind::kCall);
   EXPECT_EQ(std::get<api::RangeCall>(*step.call).wait_ms, 0U);
-  watch.Take(node.Answer(*step.call));
+  watch.OnReply(node.Answer(*step.call));
   EXPECT_EQ(watch.Next(0).kind, Step::Kind::kOutput);
   EXPECT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).wait_ms, 1000U);
 }
@@ -93,14 +93,14 @@ TEST(Watch, AsksForTheChangesAgainIfAPreviousValueWasPrunedMeanwhile) {
   node.Put("k", "before");
   // For this delete the watch reads the previous value itself.
   node.Do({.then = {api::TxnPut{"k", "between"}, api::TxnDelete{{"k"}}}});
-  Watch watch({.from = "k", .after = Position{2}, .previous = true});
-  watch.Take(node.Answer(*watch.Next(0).call));
+  Watch watch({.from = "k", .after = WatchPosition{2}, .previous = true});
+  watch.OnReply(node.Answer(*watch.Next(0).call));
   ASSERT_EQ(std::get<api::RangeCall>(*watch.Next(0).call).view, api::View::kAt);
-  watch.Take(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 3});
+  watch.OnReply(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 3});
   const Step again = watch.Next(0);
   ASSERT_EQ(again.kind, Step::Kind::kCall);
   EXPECT_EQ(std::get<api::RangeCall>(*again.call).view, api::View::kChanges);
-  watch.Take(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 4});
+  watch.OnReply(api::Answer{Code::kCompacted, "pruned", 0, {}, 0, 4});
   EXPECT_FALSE(node.Pull(&watch));
   EXPECT_EQ(watch.compacted(), 4U);
 }
@@ -111,7 +111,7 @@ TEST(Watch, EndsAtACompactedPosition) {
     node.Put("k", "v");
   }
   node.Do(cairn::Op::kCompact, {}, api::EncodeCompaction(4));
-  Watch watch({.from = "k", .after = Position{1}});
+  Watch watch({.from = "k", .after = WatchPosition{1}});
   EXPECT_FALSE(node.Pull(&watch));
   EXPECT_EQ(watch.status().code(), Code::kCompacted);
   EXPECT_EQ(watch.compacted(), 4U);

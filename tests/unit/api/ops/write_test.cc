@@ -26,7 +26,7 @@ Request Transmit(FakeNode* node, Write* write) {
     if (sent != nullptr && sent->request.key == "k") {
       return sent->request;
     }
-    write->Take(node->Answer(*step.call));
+    write->OnReply(node->Answer(*step.call));
   }
 }
 
@@ -56,7 +56,7 @@ TEST(Write, IsSentAgainAndAppliedOnce) {
   FakeNode node;
   Write write(&node.session, PutOf("v"));
   node.Apply(Transmit(&node, &write));
-  write.Take(api::Answer{Code::kUnknownOutcome, "the leader has changed", 0, {}});
+  write.OnReply(api::Answer{Code::kUnknownOutcome, "the leader has changed", 0, {}});
   EXPECT_EQ(write.Next(node.now).kind, Kind::kWait);
   node.Pull(&write);
   EXPECT_TRUE(write.status().ok());
@@ -68,7 +68,7 @@ TEST(Write, IsNotSentAgainAfterAnInjectedRefusal) {
   FakeNode node;
   Write write(&node.session, PutOf("v"));
   Transmit(&node, &write);
-  write.Take(api::AnswerOf({Code::kUnavailable, "injected", Reason::kInjectedFault}));
+  write.OnReply(api::AnswerFromStatus({Code::kUnavailable, "injected", Reason::kInjectedFault}));
   EXPECT_EQ(write.Next(node.now).kind, Kind::kEnd);
   EXPECT_EQ(write.status().code(), Code::kUnavailable);
 }
@@ -78,12 +78,12 @@ TEST(Write, IsNeverSentAgainAfterCancelOrItsDeadline) {
     FakeNode node;
     Write write(&node.session, PutOf("v"), {.deadline = node.now + 200'000});
     Transmit(&node, &write);
-    write.Take(Unavailable());
+    write.OnReply(Unavailable());
     ASSERT_EQ(write.Next(node.now).kind, Kind::kWait);
     if (cancels) {
       write.Cancel();
     }
-    EXPECT_EQ(write.Next(node.now + (cancels ? kPause : 200'000)).kind, Kind::kEnd);
+    EXPECT_EQ(write.Next(node.now + (cancels ? kRetryDelay : 200'000)).kind, Kind::kEnd);
     EXPECT_EQ(write.status().code(), Code::kUnavailable);
     EXPECT_EQ(write.status().message(), "no leader");
   }
@@ -94,12 +94,12 @@ TEST(Write, IsNotSentAgainIfTheNodeHasNoTimeToRefuseIt) {
   FakeNode node;
   Write write(&node.session, PutOf("v"));
   Transmit(&node, &write);
-  const Micros until = node.now + Terms().patience;
+  const Micros until = node.now + Timeouts().timeout;
   int refusals = 0;
   for (; !write.ended(); ++refusals) {
     node.now += kRefusalTakes;
     ASSERT_LT(node.now, until);
-    write.Take(Unavailable());
+    write.OnReply(Unavailable());
     if (const Step pause = write.Next(node.now); pause.kind == Kind::kWait) {
       node.now = pause.until;
       ASSERT_EQ(write.Next(node.now).kind, Kind::kCall);
@@ -114,18 +114,18 @@ TEST(Write, HasAnUnknownOutcomeWithoutAnAnswer) {
   Write write(&node.session, PutOf("v"));
   Transmit(&node, &write);
   const Step wait = write.Next(node.now);
-  EXPECT_EQ(wait.until, node.now + Terms().patience);
+  EXPECT_EQ(wait.until, node.now + Timeouts().timeout);
   EXPECT_EQ(write.Next(wait.until).kind, Kind::kEnd);
   EXPECT_EQ(write.status().code(), Code::kUnknownOutcome);
 }
 
 TEST(Write, WaitsLongerWhenItsTimeoutIsExtendedButKeepsItsDeadline) {
   FakeNode node;
-  const Micros deadline = node.now + 2 * Terms().patience + kSecond;
+  const Micros deadline = node.now + 2 * Timeouts().timeout + kSecond;
   Write write(&node.session, PutOf("v"), {.deadline = deadline});
   Transmit(&node, &write);
-  for (const Micros until : {node.now + 2 * Terms().patience, deadline}) {
-    node.now += Terms().patience;
+  for (const Micros until : {node.now + 2 * Timeouts().timeout, deadline}) {
+    node.now += Timeouts().timeout;
     write.ExtendTimeout(node.now);
     const Step wait = write.Next(node.now);
     EXPECT_EQ(wait.kind, Kind::kWait) << "the write is not sent again";
@@ -150,7 +150,7 @@ TEST(Write, CancelledNeverOvertakesWhileAnEarlierOneIsOpen) {
   const Request late = Abandon(&node);
   Write later(&node.session, PutOf("new"));
   EXPECT_EQ(later.Next(node.now).kind, Kind::kWait);
-  first.Take(node.Apply(slow));
+  first.OnReply(node.Apply(slow));
   node.Pull(&later);
   node.Apply(late);
   EXPECT_EQ(node.Present().at(0).value, "new");
@@ -161,8 +161,8 @@ TEST(Write, CancelledNeverOvertakesAfterALongPause) {
     FakeNode node(4);
     ASSERT_EQ(PutNow(&node, "first"), Code::kOk);
     const Request late = Abandon(&node);
-    node.now += 10 * kSessionIdle;
-    EXPECT_FALSE(node.session.IsSpent(node.now));
+    node.now += 10 * kSessionIdleTimeout;
+    EXPECT_FALSE(node.session.IsExpired(node.now));
     for (ClientId other = 1; is_evicted && other < 9; ++other) {
       node.Do(cairn::Op::kPut, "other", "v", other);
     }
@@ -176,7 +176,7 @@ TEST(Write, CancelledNeverOvertakesAfterALongPause) {
 TEST(Write, IsNotSentWhileItsFenceIsInDoubt) {
   FakeNode node;
   Abandon(&node);
-  node.now += 2 * kSessionIdle;
+  node.now += 2 * kSessionIdleTimeout;
   node.before = [](const api::CallBody& call) {
     EXPECT_EQ(std::get<api::Write>(call).request.key, "");
     return api::Answer{Code::kUnknownOutcome, "lost", 0, {}};
@@ -185,20 +185,20 @@ TEST(Write, IsNotSentWhileItsFenceIsInDoubt) {
 }
 
 TEST(Write, TakesAnswersToSeveralTransmissions) {
-  Session session([] { return 7; }, Session::Base::kByDriver);
+  Session session([] { return 7; }, Session::BaseSource::kByDriver);
   Write write(&session, PutOf("v"));
-  ASSERT_TRUE(write.Number(1));
-  write.Stamp(9);
-  write.Sent(1);
-  write.Take(api::Answer{Code::kUnavailable, "the chain ends at slot 5", 5, {}});
+  ASSERT_TRUE(write.AssignSequence(1));
+  write.StampBase(9);
+  write.OnSent(1);
+  write.OnReply(api::Answer{Code::kUnavailable, "the chain ends at slot 5", 5, {}});
   for (const Slot decided : {Slot{5}, Slot{8}, Slot{3}}) {
-    write.Stamp(decided);
-    write.Sent(1);
+    write.StampBase(decided);
+    write.OnSent(1);
     EXPECT_EQ(write.request().session_base, 5U) << "it falls only while the write is not in doubt";
   }
-  write.Take(api::Answer{Code::kDenied, "not here", 0, {}});
+  write.OnReply(api::Answer{Code::kDenied, "not here", 0, {}});
   EXPECT_FALSE(write.ended());
-  write.Take(api::Answer{Code::kOk, "", 12, {}});
+  write.OnReply(api::Answer{Code::kOk, "", 12, {}});
   EXPECT_TRUE(write.applied());
 }
 
@@ -206,8 +206,8 @@ TEST(Session, IsRenewedWhenIdleOrRefused) {
   FakeNode node;
   PutNow(&node, "1");
   const ClientId first = node.session.id();
-  node.now += kSessionIdle;
-  EXPECT_FALSE(node.session.Freshen(node.now));
+  node.now += kSessionIdleTimeout;
+  EXPECT_FALSE(node.session.RenewIfExpired(node.now));
   node.now += 1;
   PutNow(&node, "2");
   const ClientId second = node.session.id();
@@ -228,7 +228,7 @@ TEST(Session, LetsWritesWaitWhileItsWindowIsFull) {
   EXPECT_EQ(PutNow(&node, "refused"), Code::kUnavailable);
   Write patient(&node.session, PutOf("v"));
   EXPECT_EQ(patient.Next(node.now).kind, Kind::kWait);
-  open.front().Take(node.Apply(open.front().request()));
+  open.front().OnReply(node.Apply(open.front().request()));
   node.Pull(&patient);
   EXPECT_TRUE(patient.status().ok());
 }
@@ -237,11 +237,11 @@ TEST(Call, IsSentAgainWhileItsPatienceLasts) {
   FakeNode node;
   int tries = 0;
   node.before = [&](const api::CallBody&) { return ++tries, Unavailable(); };
-  Call once(api::Hello{}, {.patience = 0});
+  Call once(api::Hello{}, {.timeout = 0});
   node.Pull(&once);
   EXPECT_EQ(std::exchange(tries, 0), 1);
   EXPECT_EQ(once.status().message(), "no leader");
-  Call call(api::Hello{}, {.patience = 10 * kPause});
+  Call call(api::Hello{}, {.timeout = 10 * kRetryDelay});
   node.Pull(&call);
   EXPECT_EQ(tries, 10);
   EXPECT_EQ(call.status().code(), Code::kUnavailable);
@@ -250,7 +250,7 @@ TEST(Call, IsSentAgainWhileItsPatienceLasts) {
 TEST(Call, FailsOnAReplyOfAnotherKind) {
   Call call(api::RangeCall{});
   ASSERT_EQ(call.Next(0).kind, Kind::kCall);
-  call.Take(api::Answer{});
+  call.OnReply(api::Answer{});
   EXPECT_EQ(call.status().code(), Code::kOther);
 }
 

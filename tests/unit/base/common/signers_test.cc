@@ -21,7 +21,7 @@ TEST(SignerListTest, TheFirstListNamesAllAndALaterOneWhoseKeyChanged) {
   EXPECT_EQ(first, (SignerList{2, kAll}));
   const Signer lost = SignerWith(22, 8);
   const SignerList second = SignersAfter(first, 9, EncodeSigners(2, {{2, lost}})).value();
-  EXPECT_EQ(second.last, 9U);
+  EXPECT_EQ(second.last_slot, 9U);
   EXPECT_EQ(second.signers.at(2), lost);
   EXPECT_EQ(second.signers.at(1), kAll.at(1));
   EXPECT_TRUE(CheckIdentify({}, 2, EncodeSigners(0, kAll), kWho).ok());
@@ -61,8 +61,8 @@ TEST(SignerListTest, AnAcceptorTakesKeysOfTheIncarnationsInTheChainOnly) {
 TEST(SignerListTest, AListOfVersion3ReplacesTheWholeList) {
   const Signers others{{2, kAll.at(2)}, {4, SignerWith(14)}};
   const Request request = MakeRegroupRequest(2, others);
-  EXPECT_TRUE(RegroupsSigners(request));
-  EXPECT_FALSE(RegroupsSigners(MakeIdentifyRequest(2, others)));
+  EXPECT_TRUE(IsRegroupRequest(request));
+  EXPECT_FALSE(IsRegroupRequest(MakeIdentifyRequest(2, others)));
   const SignerList after = SignersAfter({2, kAll}, 9, request.value).value();
   EXPECT_EQ(after, (SignerList{9, others, true}));
   EXPECT_EQ(DecodeSigners(EncodeSigners(after)).value(), after);

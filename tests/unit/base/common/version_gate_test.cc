@@ -6,27 +6,27 @@
 namespace cairn {
 namespace {
 
-TEST(VersionNeeded, IsTheFirstForAllThatTheFirstProgramsRead) {
-  EXPECT_EQ(VersionNeeded(Request{.value = std::string(kMaxValueBytesAtFirst, 'v')}),
+TEST(RequiredVersion, IsTheFirstForAllThatTheFirstProgramsRead) {
+  EXPECT_EQ(RequiredVersion(Request{.value = std::string(kMaxValueBytesAtFirst, 'v')}),
             kFirstVersion);
-  EXPECT_EQ(VersionNeeded(Request{.op = Op::kIdentify}), kFirstVersion);
-  EXPECT_EQ(VersionNeeded(Request{.op = Op::kHidden}), kFirstVersion);
-  EXPECT_EQ(VersionNeeded(Block{}), kFirstVersion);
+  EXPECT_EQ(RequiredVersion(Request{.op = Op::kIdentify}), kFirstVersion);
+  EXPECT_EQ(RequiredVersion(Request{.op = Op::kHidden}), kFirstVersion);
+  EXPECT_EQ(RequiredVersion(Block{}), kFirstVersion);
 }
 
-TEST(VersionNeeded, IsTheSecondForLargeValuesAndNewRecords) {
-  EXPECT_EQ(VersionNeeded(Request{.value = std::string(kMaxValueBytesAtFirst + 1, 'v')}),
+TEST(RequiredVersion, IsTheSecondForLargeValuesAndNewRecords) {
+  EXPECT_EQ(RequiredVersion(Request{.value = std::string(kMaxValueBytesAtFirst + 1, 'v')}),
             kSecondVersion);
-  EXPECT_EQ(VersionNeeded(SkipRequest(7)), kSecondVersion);
-  EXPECT_EQ(VersionNeeded(VersionRequest(kFirstVersion)), kSecondVersion);
-  EXPECT_EQ(VersionNeeded(Request{.op = Op::kVersion, .value = "?"}), kSecondVersion);
+  EXPECT_EQ(RequiredVersion(MakeSkipRequest(7)), kSecondVersion);
+  EXPECT_EQ(RequiredVersion(MakeVersionRequest(kFirstVersion)), kSecondVersion);
+  EXPECT_EQ(RequiredVersion(Request{.op = Op::kVersion, .value = "?"}), kSecondVersion);
 }
 
-TEST(VersionNeeded, OfABlockIsTheGreatestOfItsRequests) {
+TEST(RequiredVersion, OfABlockIsTheGreatestOfItsRequests) {
   Block block;
-  block.requests = {Request{}, VersionRequest(9), SkipRequest(7)};
-  EXPECT_EQ(VersionOf(block.requests[1]), 9U);
-  EXPECT_EQ(VersionNeeded(block), 9U);
+  block.requests = {Request{}, MakeVersionRequest(9), MakeSkipRequest(7)};
+  EXPECT_EQ(ParseVersionRequest(block.requests[1]), 9U);
+  EXPECT_EQ(RequiredVersion(block), 9U);
 }
 
 }  // namespace

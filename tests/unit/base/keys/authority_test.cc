@@ -9,37 +9,37 @@ constexpr Validity kLongAgo{1'000'000, 2'000'000};
 // Beyond 2049, where X.509 writes times in another form.
 constexpr Validity kFarAhead{1'000'000, 4'000'000'000};
 
-Authority NewAuthority() { return Authority::Open(Authority::Found("test", kFarAhead)).value(); }
+Authority NewAuthority() { return Authority::Open(Authority::Create("test", kFarAhead)).value(); }
 
 TEST(AuthorityTest, ReadsWhatItHasIssuedAndNothingElse) {
   const Authority authority = NewAuthority();
-  EXPECT_EQ(authority.validity().until, kFarAhead.until);
+  EXPECT_EQ(authority.validity().not_after, kFarAhead.not_after);
   const std::vector<std::string> hosts = {"db1.example", "10.0.0.1", "2001:db8::1"};
   const CertifiedKey made = authority.Issue({"node1", hosts, kLongAgo});
-  const std::optional<Subject> read = authority.Read(made.certificate);
+  const std::optional<Subject> read = authority.Verify(made.certificate);
   ASSERT_TRUE(read);
   EXPECT_EQ(read->name, "node1");
   EXPECT_EQ(read->hosts, hosts);
-  EXPECT_EQ(read->validity.from, kLongAgo.from);
-  EXPECT_EQ(read->validity.until, kLongAgo.until);
-  EXPECT_FALSE(NewAuthority().Read(made.certificate)) << "it has the same name, and another key";
+  EXPECT_EQ(read->validity.not_before, kLongAgo.not_before);
+  EXPECT_EQ(read->validity.not_after, kLongAgo.not_after);
+  EXPECT_FALSE(NewAuthority().Verify(made.certificate)) << "it has the same name, and another key";
   for (const std::string& text : {std::string(), made.key, made.certificate.substr(0, 200)}) {
-    EXPECT_FALSE(authority.Read(text));
+    EXPECT_FALSE(authority.Verify(text));
   }
 }
 
 TEST(AuthorityTest, ARenewalHasNewTimes) {
   const Authority authority = NewAuthority();
   const CertifiedKey made = authority.Issue({"ann", {}, kLongAgo});
-  const auto read = authority.Read(authority.Renew(made.certificate, {"ann", {}, kFarAhead}));
+  const auto read = authority.Verify(authority.Renew(made.certificate, {"ann", {}, kFarAhead}));
   ASSERT_TRUE(read);
   EXPECT_TRUE(read->hosts.empty());
-  EXPECT_EQ(read->validity.until, kFarAhead.until);
+  EXPECT_EQ(read->validity.not_after, kFarAhead.not_after);
 }
 
 TEST(AuthorityTest, SaysWhyItCanNotSign) {
-  const CertifiedKey one = Authority::Found("one", kFarAhead);
-  const CertifiedKey two = Authority::Found("two", kFarAhead);
+  const CertifiedKey one = Authority::Create("one", kFarAhead);
+  const CertifiedKey two = Authority::Create("two", kFarAhead);
   const auto flaw = [](const CertifiedKey& texts) {
     return Authority::Open(texts).status().message();
   };
@@ -52,9 +52,9 @@ TEST(AuthorityTest, SaysWhyItCanNotSign) {
 }
 
 TEST(AuthorityTest, AHostHasOneSpelling) {
-  EXPECT_EQ(HostInCertificates("DB1.Example"), "db1.example");
-  EXPECT_EQ(HostInCertificates("FE80:0::1%eth0"), "fe80::1");
-  EXPECT_EQ(HostInCertificates("10.0.0.1"), "10.0.0.1");
+  EXPECT_EQ(NormalizeCertificateHost("DB1.Example"), "db1.example");
+  EXPECT_EQ(NormalizeCertificateHost("FE80:0::1%eth0"), "fe80::1");
+  EXPECT_EQ(NormalizeCertificateHost("10.0.0.1"), "10.0.0.1");
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ class CredentialTest : public ::testing::Test {
     EXPECT_EQ(::chmod(path_.c_str(), mode), 0);
     const uid_t user = ::geteuid();
     EXPECT_EQ(::seteuid(user == 0 ? 65534 : user), 0);
-    const Result<std::string> chosen = OrCredential(path_, kNodeCredential);
+    const Result<std::string> chosen = PathOrCredential(path_, kNodeCredential);
     EXPECT_EQ(::seteuid(user), 0);
     return chosen.ok() ? chosen.value() : chosen.status().message();
   }
@@ -40,7 +40,7 @@ TEST_F(CredentialTest, StandsInOnlyForAFileThatMayNotBeRead) {
   std::ofstream(copy_) << "the copy";
   EXPECT_EQ(Chosen(0), copy_);
   EXPECT_EQ(Chosen(0444), path_);
-  EXPECT_EQ(OrCredential(directory_.Sub("missing"), kNodeCredential).value(),
+  EXPECT_EQ(PathOrCredential(directory_.Sub("missing"), kNodeCredential).value(),
             directory_.Sub("missing"));
   ::unsetenv("CREDENTIALS_DIRECTORY");
   EXPECT_EQ(Chosen(0), path_);

@@ -127,9 +127,9 @@ TEST(KeyNameTest, ANameCanNotWriteIntoTheLog) {
 
 TEST(KeyTest, TheTextOfAKeyLeadsBackToIt) {
   const PublicKey key = NewLinkKeys().public_key;
-  EXPECT_EQ(key.Text().size(), 44U);
-  EXPECT_EQ(ParsePublicKey(key.Text()), key);
-  EXPECT_EQ(ParsePublicKey(key.Text().substr(1)), std::nullopt);
+  EXPECT_EQ(key.ToBase64().size(), 44U);
+  EXPECT_EQ(ParsePublicKey(key.ToBase64()), key);
+  EXPECT_EQ(ParsePublicKey(key.ToBase64().substr(1)), std::nullopt);
   EXPECT_EQ(ParsePublicKey(""), std::nullopt);
 }
 

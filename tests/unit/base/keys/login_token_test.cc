@@ -16,10 +16,10 @@ TEST(LoginTokenTest, OnlyThePasswordsHashOpensAToken) {
     const auto hash_of = [&hash](std::string_view name) {
       return name == "a.name" ? std::optional(hash) : std::nullopt;
     };
-    EXPECT_EQ(PasswordInLoginToken(token, hash_of), password);
-    EXPECT_NE(PasswordInLoginToken(token, [](std::string_view) { return Hash{}; }), password);
-    EXPECT_EQ(PasswordInLoginToken("b" + token, hash_of), std::nullopt);
-    EXPECT_EQ(PasswordInLoginToken(token + "0", hash_of), std::nullopt);
+    EXPECT_EQ(DecryptLoginToken(token, hash_of), password);
+    EXPECT_NE(DecryptLoginToken(token, [](std::string_view) { return Hash{}; }), password);
+    EXPECT_EQ(DecryptLoginToken("b" + token, hash_of), std::nullopt);
+    EXPECT_EQ(DecryptLoginToken(token + "0", hash_of), std::nullopt);
   }
 }
 

@@ -20,14 +20,14 @@ TEST(ClockTest, TheMonotonicClockNeverGoesBack) {
 
 TEST(ClockTest, OnlyWorkUsesUpAWorkLimit) {
   constexpr Micros kLimit = 2'000;
-  WorkLimit sleeps(kLimit);
-  EXPECT_FALSE(sleeps.IsOver());
+  CpuBudget sleeps(kLimit);
+  EXPECT_FALSE(sleeps.IsExhausted());
   std::this_thread::sleep_for(std::chrono::microseconds(5 * kLimit));
-  EXPECT_FALSE(sleeps.IsOver()) << "the thread has done nothing";
-  const Micros before = ThreadTime();
-  while (!sleeps.IsOver()) {
+  EXPECT_FALSE(sleeps.IsExhausted()) << "the thread has done nothing";
+  const Micros before = ThreadCpuTime();
+  while (!sleeps.IsExhausted()) {
   }
-  EXPECT_GE(ThreadTime() - before, kLimit / 4);
+  EXPECT_GE(ThreadCpuTime() - before, kLimit / 4);
 }
 
 TEST(ClockTest, TheWallClockCountsMicrosecondsSinceTheEpoch) {

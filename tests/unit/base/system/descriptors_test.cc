@@ -18,7 +18,7 @@ int InAChild(const std::vector<int>& closed, const Look& look) {
     for (const int descriptor : closed) {
       ::close(descriptor);
     }
-    HoldStandardDescriptors();
+    ReserveStandardDescriptors();
     ::_exit(look());
   }
   int status = 0;
@@ -51,7 +51,7 @@ TEST(DescriptorsTest, WhatIsOpenStaysAsItIs) {
                            ::write(ends[1], "a", 1) != 1) {
                          return 9;
                        }
-                       HoldStandardDescriptors();
+                       ReserveStandardDescriptors();
                        return ::read(0, &byte, 1) == 1 && byte == 'a' ? 7 : 8;
                      }),
             7);

@@ -50,13 +50,13 @@ TEST(ReplaceFileTest, RenamesOnlyAnApprovedFileAndSetsItsModeDespiteTheUmask) {
   const std::string path = folder.Sub("file");
   const std::string temporary = folder.Sub("temporary");
   storage::WriteFile(path, "old");
-  EXPECT_EQ(ReplaceFile(path, temporary, "rejected", {}, [] { return false; }).number, 0);
+  EXPECT_EQ(ReplaceFile(path, temporary, "rejected", {}, [] { return false; }).error_number, 0);
   EXPECT_EQ(storage::ReadFile(path), "old");
   EXPECT_TRUE(std::filesystem::remove(temporary));
 
   const auto is_complete = [&] { return storage::ReadFile(temporary) == "new"; };
   const mode_t mask = ::umask(077);
-  EXPECT_EQ(ReplaceFile(path, temporary, "new", mode_t{0644}, is_complete).number, 0);
+  EXPECT_EQ(ReplaceFile(path, temporary, "new", mode_t{0644}, is_complete).error_number, 0);
   ::umask(mask);
   EXPECT_EQ(storage::ReadFile(path), "new");
   EXPECT_EQ(std::filesystem::status(path).permissions(), std::filesystem::perms{0644});
@@ -69,11 +69,11 @@ TEST(ReplaceFileTest, AnErrorNamesTheStepThatFailed) {
   const std::string temporary = folder.Sub("temporary");
   std::filesystem::create_directory(path);
   const FileError renaming = ReplaceFile(path, temporary, "first");
-  EXPECT_EQ(renaming.number, EISDIR);
+  EXPECT_EQ(renaming.error_number, EISDIR);
   EXPECT_EQ(renaming.path, path);
 
   const FileError creating = ReplaceFile(path, temporary, "second");
-  EXPECT_EQ(creating.number, EEXIST);
+  EXPECT_EQ(creating.error_number, EEXIST);
   EXPECT_EQ(creating.step, FileError::Step::kCreate);
   EXPECT_EQ(creating.path, temporary);
   EXPECT_EQ(storage::ReadFile(temporary), "first");

@@ -15,15 +15,15 @@ TEST(OwnershipTest, ALinkOfAnotherUserInAPublicFolderIsOfAStranger) {
   const storage::TempDirectory folder;
   const std::string link = folder.Sub("link");
   std::filesystem::permissions(folder.path(), std::filesystem::perms::all);
-  EXPECT_FALSE(IsOfAStranger(link));
+  EXPECT_FALSE(IsUntrustedPath(link));
   std::filesystem::create_symlink("/", link);
-  EXPECT_FALSE(IsOfAStranger(link));
+  EXPECT_FALSE(IsUntrustedPath(link));
   if (::geteuid() != 0 || ::lchown(link.c_str(), kNobody, kNobody) != 0) {
     GTEST_SKIP() << "only root can give a file away";
   }
-  EXPECT_TRUE(IsOfAStranger(link));
+  EXPECT_TRUE(IsUntrustedPath(link));
   std::filesystem::permissions(folder.path(), std::filesystem::perms::owner_all);
-  EXPECT_FALSE(IsOfAStranger(link));
+  EXPECT_FALSE(IsUntrustedPath(link));
 }
 
 }  // namespace

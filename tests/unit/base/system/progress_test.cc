@@ -10,7 +10,7 @@ namespace {
 TEST(ProgressTest, RewritesOneLineAndErasesIt) {
   std::ostringstream terminal;
   {
-    Progress progress(&terminal, 0);
+    ProgressLine progress(&terminal, 0);
     progress.Show(1, 4, [] { return "one"; });
     progress.Show(2, 0, [] { return "two"; });
   }
@@ -19,7 +19,7 @@ TEST(ProgressTest, RewritesOneLineAndErasesIt) {
 
 TEST(ProgressTest, ShortWorkShowsNothing) {
   std::ostringstream terminal;
-  Progress(&terminal, 3600 * kSecond).Show(1, 4, [] { return "one"; });
+  ProgressLine(&terminal, 3600 * kSecond).Show(1, 4, [] { return "one"; });
   EXPECT_EQ(terminal.str(), "");
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 TEST(SystemWorkerTest, StartsNoThreadUntilItIsNeeded) {
   Worker worker;
-  worker.Await();
+  worker.WaitIdle();
   EXPECT_FALSE(worker.IsBusy());
   EXPECT_FALSE(worker.started());
   EXPECT_TRUE(worker.Start());
@@ -37,7 +37,7 @@ TEST(SystemWorkerTest, RunsJobsInOrderAndIsBusyUntilTheLastHasFinished) {
   worker.Post([&] { order.push_back(2); });
   worker.Post([&] { order.push_back(3); });
   released.set_value();
-  worker.Await();
+  worker.WaitIdle();
   EXPECT_FALSE(worker.IsBusy());
   EXPECT_EQ(order, (std::vector<int>{1, 2, 3}));
 }
@@ -50,7 +50,7 @@ TEST(SystemWorkerTest, DestroysAJobOnItsThreadWithoutTheLock) {
     destroyer = std::this_thread::get_id();
   });
   worker.Post([held = std::move(capture)] {});
-  worker.Await();
+  worker.WaitIdle();
   EXPECT_NE(destroyer, std::this_thread::get_id());
 }
 

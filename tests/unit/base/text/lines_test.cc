@@ -78,8 +78,8 @@ TEST(LineReaderTest, ALineIsRefusedAsSoonAsItIsTooLong) {
 }
 
 TEST(BareTextTest, OnlyWhatSurroundsTheLinesGoes) {
-  EXPECT_EQ(BareText("\r\n  a  b \r\n \r\n\r\n\t# c\r\n\r\n").value(), "a  b\n\n\n# c\n");
-  EXPECT_EQ(BareText(" \n").value(), "");
+  EXPECT_EQ(TrimLines("\r\n  a  b \r\n \r\n\r\n\t# c\r\n\r\n").value(), "a  b\n\n\n# c\n");
+  EXPECT_EQ(TrimLines(" \n").value(), "");
 }
 
 }  // namespace

@@ -34,11 +34,12 @@ TEST(KeysVerbTest, ANewKeyComesWithItsTable) {
   EXPECT_EQ(code, 0);
   const auto keys = keys::LoadKeyFile(path);
   ASSERT_TRUE(keys.ok());
-  EXPECT_NE(text.find("[[client]]\nname = \"bill\"\nkey = \"" + keys->link.public_key.Text() +
+  EXPECT_NE(text.find("[[client]]\nname = \"bill\"\nkey = \"" + keys->link.public_key.ToBase64() +
                       "\"\nrole = \"reader\"\n"),
             std::string::npos)
       << text;
-  EXPECT_NE(RunKeys({"show", path}).second.find(keys->link.public_key.Text()), std::string::npos);
+  EXPECT_NE(RunKeys({"show", path}).second.find(keys->link.public_key.ToBase64()),
+            std::string::npos);
   EXPECT_EQ(RunKeys({"new", "bill", "--out", path}).first, 2);
   EXPECT_EQ(RunKeys({"show", directory.Sub("none")}).first, 2);
 }

@@ -19,8 +19,8 @@ class MemberVerbsTest : public CommandFixture {
   }
   /// The table gets node 4, which the file lacks.
   void AddFourth(MemberRole role) {
-    cluster_.table.all.push_back({4, role, 0, 900, client::FakeMembers::AddressOf(4)});
-    cluster_.table.changed = 900;
+    cluster_.table.entries.push_back({4, role, 0, 900, client::FakeMembers::AddressOf(4)});
+    cluster_.table.changed_slot = 900;
   }
 
   client::FakeMembers cluster_{&fake_};

@@ -26,35 +26,38 @@ std::vector<Micros> TimesOf(const std::vector<TraceLine>& lines) {
 }
 
 TEST(TraceMergeTest, LinesComeInTheOrderOfTheirTime) {
-  TraceMerge merge;
+  TraceMerger merge;
   merge.Add(1, Part(30, {10, 20, 29}), 1000);
   merge.Add(2, Part(25, {15, 25}), 1000);
-  EXPECT_EQ(TimesOf(merge.Take(1000)), (std::vector<Micros>{10, 15, 20, 25}))
+  EXPECT_EQ(TimesOf(merge.TakeReady(1000)), (std::vector<Micros>{10, 15, 20, 25}))
       << "node 2 may still tell of what happened at 26";
   merge.Add(2, Part(40, {27}), 2000);
   merge.Add(1, Part(40, {}), 2000);
-  EXPECT_EQ(TimesOf(merge.Take(2000)), (std::vector<Micros>{27, 29}));
+  EXPECT_EQ(TimesOf(merge.TakeReady(2000)), (std::vector<Micros>{27, 29}));
 }
 
 TEST(TraceMergeTest, NoClockHoldsALineBackForLongerThanAMoment) {
-  TraceMerge merge;
+  TraceMerger merge;
   merge.Add(1, Part(1'000'000, {999'999}), 1000);
   merge.Add(2, Part(5, {4}), 1000);
-  EXPECT_EQ(TimesOf(merge.Take(1000)), (std::vector<Micros>{4}));
+  EXPECT_EQ(TimesOf(merge.TakeReady(1000)), (std::vector<Micros>{4}));
   merge.Add(2, Part(6, {}), 250'000);
-  EXPECT_EQ(TimesOf(merge.Take(250'000)), (std::vector<Micros>{999'999}));
+  EXPECT_EQ(TimesOf(merge.TakeReady(250'000)), (std::vector<Micros>{999'999}));
 }
 
 TEST(TraceMergeTest, ANodeThatHasGoneIsNotWaitedFor) {
-  TraceMerge merge;
+  TraceMerger merge;
   merge.Add(2, Part(5, {4}), 1000);
   merge.Add(1, Part(900, {800}), 400'000);
-  EXPECT_EQ(TimesOf(merge.Take(400'000)), (std::vector<Micros>{4, 800}));
+  EXPECT_EQ(TimesOf(merge.TakeReady(400'000)), (std::vector<Micros>{4, 800}));
 }
 
 TEST(TraceLineTest, ALineSaysWhenAndWhere) {
-  const TraceLine line{
-      2, {.time = 43'200'000'123, .verb = api::TraceVerb::kPrepare, .to = 3, .ballot = {4, 2, 1}}};
+  const TraceLine line{2,
+                       {.time = 43'200'000'123,
+                        .type = api::TraceEventType::kPrepare,
+                        .to = 3,
+                        .ballot = {4, 2, 1}}};
   EXPECT_EQ(TraceText(line), "12:00:00.000123 node 2  Prepare 4.2 -> 3");
   EXPECT_EQ(text::Dump(TraceJson(line)),
             R"({"time":43200000123,"node":2,"event":"Prepare","kind":"peers",)"

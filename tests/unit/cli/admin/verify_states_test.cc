@@ -35,7 +35,7 @@ class VerifyStatesTest : public ::testing::Test {
   }
   Result<std::vector<NodeId>> Verify() {
     client::Client client(fake_.cluster, {}, fake_.MakeEnvironment());
-    return VerifyStates(&client, {1, 2, 3}, VotersOf({{1, 11}, {2, 12}, {3, 13}}));
+    return VerifyStates(&client, {1, 2, 3}, MembersFromIncarnations({{1, 11}, {2, 12}, {3, 13}}));
   }
 
   client::FakeCluster fake_{3};

@@ -18,7 +18,7 @@ class WaitVerbTest : public CommandFixture {
       report.replica.node = id;
       report.replica.quorum = true;
       report.incarnation = id;
-      report.members.table = VotersOf({{1, 1}, {2, 2}, {3, 3}});
+      report.members.table = MembersFromIncarnations({{1, 1}, {2, 2}, {3, 3}});
       Reach(id, 10);
       fake_.nodes[id].answer = [this, id](const api::CallBody&) {
         meanwhile_();
@@ -139,7 +139,7 @@ TEST_F(WaitVerbTest, AWipedNodeIsReadmittedWhenTheLeadersTableHasItsNewLife) {
   EXPECT_EQ(Wait({"--same-tip"}), 3);
   reports_[3].replica.role = api::NodeRole::kFollower;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 3);
-  reports_[1].members.table.all[2].incarnation = 33;
+  reports_[1].members.table.entries[2].incarnation = 33;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 0) << err_;
   reports_[3].replica.leader = 0;
   EXPECT_EQ(Wait({"--readmitted", "3"}), 3) << "it is cut off from the leader";

@@ -103,8 +103,8 @@ TEST(TransactionTextTest, ShowsATransactionOnOneLine) {
 }
 
 TEST(TransactionTextTest, SaysWhatIsThere) {
-  EXPECT_EQ(CurrentText("k", {}), "there is no key \"k\"");
-  EXPECT_EQ(CurrentText("k", {1, false, {{"k", "v", 9, 7, 1, 1, 0}}}),
+  EXPECT_EQ(CurrentValueText("k", {}), "there is no key \"k\"");
+  EXPECT_EQ(CurrentValueText("k", {1, false, {{"k", "v", 9, 7, 1, 1, 0}}}),
             "\"k\" has revision 7 and the value \"v\"");
 }
 

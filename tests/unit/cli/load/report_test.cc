@@ -27,16 +27,18 @@ TEST(ReportTest, ThroughputIsPerSecondOfTheMeasuredTime) {
 
 TEST(ReportTest, WhatMustNotBeOverlookedIsSaid) {
   BenchRun run = RunOf(10);
-  EXPECT_EQ(BenchRemarks(run), "");
+  EXPECT_EQ(FormatBenchRemarks(run), "");
   run.result.errors[Code::kUnavailable] = 3;
   run.result.not_found = 7;
-  EXPECT_NE(BenchRemarks(run).find("3 operations failed"), std::string::npos) << BenchRemarks(run);
-  EXPECT_NE(BenchRemarks(run).find("7 reads found no key"), std::string::npos) << BenchRemarks(run);
+  EXPECT_NE(FormatBenchRemarks(run).find("3 operations failed"), std::string::npos)
+      << FormatBenchRemarks(run);
+  EXPECT_NE(FormatBenchRemarks(run).find("7 reads found no key"), std::string::npos)
+      << FormatBenchRemarks(run);
 }
 
 TEST(ReportTest, TheMedianIsThatOfTheRuns) {
   const std::vector<BenchRun> runs = {RunOf(100), RunOf(900), RunOf(300)};
-  EXPECT_NE(BenchMedian(runs).find("150"), std::string::npos) << BenchMedian(runs);
+  EXPECT_NE(FormatBenchMedian(runs).find("150"), std::string::npos) << FormatBenchMedian(runs);
 }
 
 }  // namespace

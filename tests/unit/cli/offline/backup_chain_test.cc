@@ -5,9 +5,9 @@
 #include <filesystem>
 
 #include "cli/offline/new_cluster.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 #include "cli/offline/verify.h"
-#include "formats/backup/contents.h"
+#include "formats/backup/frame_contents.h"
 #include "storage/files/files.h"
 #include "tests/unit/base/common/contains.h"
 #include "tests/unit/formats/backup/backup_stage.h"
@@ -24,11 +24,11 @@ class BackupChainTest : public ::testing::Test {
                              Micros wall = kRestoredAt, const std::string& name = "stage") {
     BackupFiles sources;
     for (const std::string& file : files) {
-      sources.sources.push_back(backup::SourceOf("file", file));
+      sources.sources.push_back(backup::MemorySource("file", file));
     }
     BackupChain old(std::move(sources), stage_.trusted(), {name, nodes_, 100});
-    return Rebuild(&old, {out_, Founders(nodes_).all, point, [wall] { return wall; },
-                          [](Slot, std::uintmax_t) {}});
+    return RebuildCluster(&old, {out_, InitialMembers(nodes_).entries, point,
+                                 [wall] { return wall; }, [](Slot, std::uintmax_t) {}});
   }
   void ExpectRefused(const Result<NewCluster>& made, Code code, const std::string& words) const {
     EXPECT_EQ(made.status().code(), code) << made.status().message();
@@ -49,12 +49,12 @@ class BackupChainTest : public ::testing::Test {
 TEST_F(BackupChainTest, ASeriesBecomesDirectoriesThatVerify) {
   const auto made = Restore({stage_.File(0, 9), stage_.File(10, 19)});
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->decision->header.parent, stage_.At(19).hash);
+  EXPECT_EQ(made->closing_block->header.parent, stage_.At(19).hash);
   EXPECT_EQ(made->cluster_key, stage_.trusted().cluster_key);
   EXPECT_EQ(made->revision, 18U);
   EXPECT_EQ(made->new_revision, 9'000'000U);
   ASSERT_EQ(made->recoveries.size(), 1U);
-  EXPECT_EQ(made->recoveries[0], std::pair(Slot{20}, made->decision->hash));
+  EXPECT_EQ(made->recoveries[0], std::pair(Slot{20}, made->closing_block->hash));
   for (const NewDirectory& directory : made->directories) {
     const VerifyReport report = Verify(directory.path);
     EXPECT_TRUE(report.ok) << report.problem.message();
@@ -67,11 +67,11 @@ TEST_F(BackupChainTest, ASlotARevisionAndATimeNameTheSamePoint) {
        {RestorePoint{.slot = 9}, RestorePoint{.revision = 8}, RestorePoint{.time = 1009}}) {
     const auto made = Restore({stage_.File()}, point);
     ASSERT_TRUE(made.ok()) << made.status().message();
-    EXPECT_EQ(made->decision->header.parent, stage_.At(9).hash);
+    EXPECT_EQ(made->closing_block->header.parent, stage_.At(9).hash);
     EXPECT_EQ(made->revision, 8U);
     const VerifyReport report = Verify(out_ + "/node3");
     EXPECT_TRUE(report.ok) << report.problem.message();
-    EXPECT_EQ(report.tip_hash, made->decision->hash);
+    EXPECT_EQ(report.tip_hash, made->closing_block->hash);
     EXPECT_EQ(storage::ListNames(out_ + "/node3/history/heads")->size(), 1U);  // not that of 13
     std::filesystem::remove_all(out_);
   }
@@ -103,9 +103,10 @@ TEST_F(BackupChainTest, ABackupWithABaseIsRestoredToAnyBlockFromTheBaseOn) {
     EXPECT_EQ(made->base, kBase);
     EXPECT_EQ(made->version, kThirdVersion);
     EXPECT_EQ(made->cluster_key, pruned.trusted().cluster_key);
-    EXPECT_EQ(made->decision->header.parent, pruned.At(slot).hash);
-    EXPECT_EQ(backup::VouchesFor(*made->decision, kBase, pruned.Checkpoint().index()->digest()),
-              slot < kBase + 2);
+    EXPECT_EQ(made->closing_block->header.parent, pruned.At(slot).hash);
+    EXPECT_EQ(
+        backup::HasPruneFor(*made->closing_block, kBase, pruned.Checkpoint().index()->digest()),
+        slot < kBase + 2);
     for (const NewDirectory& directory : made->directories) {
       const VerifyReport report = Verify(directory.path);
       EXPECT_TRUE(report.ok) << report.problem.message();
@@ -131,7 +132,7 @@ TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {
     ASSERT_TRUE(made.ok()) << made.status().message();
     EXPECT_EQ(made->version, kFloorVersion);
     EXPECT_EQ(made->nodes_before, (std::vector<NodeId>{1, 2, 3}));
-    EXPECT_EQ(made->recoveries, (std::vector{std::pair(Slot{20}, made->decision->hash)}));
+    EXPECT_EQ(made->recoveries, (std::vector{std::pair(Slot{20}, made->closing_block->hash)}));
     EXPECT_NE(ConsequencesText(made.value()).find("CHANGE from nodes 1, 2 and 3 to node"),
               std::string::npos);
     EXPECT_EQ(storage::ListNames(out_)->size(), nodes.size());

@@ -25,8 +25,8 @@ class ImportRowsTest : public ::testing::Test {
   Result<ImportCounts> Fill(const std::string& text) {
     table_ = {};
     faults_.clear();
-    ImportLines source(backup::SourceOf("keys.jsonl", text), text.size());
-    return ImportRows(&table_).Fill(
+    JsonLinesSource source(backup::MemorySource("keys.jsonl", text), text.size());
+    return RowImporter(&table_).Load(
         &source, [this](const std::string& fault) { faults_.push_back(fault); },
         [this](const ImportCounts&) { return goes_on_; });
   }
@@ -158,7 +158,7 @@ TEST_F(ImportRowsTest, OtherFilesAreRefusedWithANextStep) {
   ExpectRefused(R"({"cairn":2,"since":3})", "use a newer program");
   ExpectRefused(R"({"cairn":1,"revision":0})", "is between 1 and");
   ExpectRefused(R"({"cairn":1,"revision":9007199254740992})", "is between 1 and");
-  ExpectRefused(std::string(ImportLines::kLineBytes + 1, 'a'), "the limit is 16 MiB");
+  ExpectRefused(std::string(JsonLinesSource::kMaxLineBytes + 1, 'a'), "the limit is 16 MiB");
 }
 
 /// Has one lease more than a store can hold.
@@ -166,9 +166,9 @@ class TooManyLeases final : public ImportSource {
  public:
   Result<Revision> Begin() override { return Revision{1}; }
   Result<Item> Next() override {
-    return given_ > kMaxLeases ? Item(End{}) : Item(GivenLease{++given_, 5});
+    return given_ > kMaxLeases ? Item(End{}) : Item(ImportedLease{++given_, 5});
   }
-  [[nodiscard]] std::string Where() const override { return "place " + std::to_string(given_); }
+  [[nodiscard]] std::string Location() const override { return "place " + std::to_string(given_); }
   [[nodiscard]] std::uint64_t bytes() const override { return 0; }
   [[nodiscard]] std::uint64_t read_bytes() const override { return 0; }
 
@@ -178,7 +178,7 @@ class TooManyLeases final : public ImportSource {
 
 TEST_F(ImportRowsTest, AnotherSourceMeetsTheSameLimits) {
   TooManyLeases source;
-  const Result<ImportCounts> counts = ImportRows(&table_).Fill(
+  const Result<ImportCounts> counts = RowImporter(&table_).Load(
       &source, [this](const std::string& fault) { faults_.push_back(fault); },
       [](const ImportCounts&) { return Status::Ok(); });
   EXPECT_EQ(counts.status().code(), Code::kUsage);

@@ -25,9 +25,9 @@ class ImportSnapshotTest : public ::testing::Test {
   Result<ImportCounts> Read(const std::string& bytes) {
     kv::MemoryTable index;
     table_ = {};
-    ImportSnapshot source(bolt::InputOf("sample", bytes), &index,
-                          [](auto, auto, auto) { return Status::Ok(); });
-    Result<ImportCounts> counts = ImportRows(&table_).Fill(
+    EtcdSnapshotSource source(bolt::MemoryInput("sample", bytes), &index,
+                              [](auto, auto, auto) { return Status::Ok(); });
+    Result<ImportCounts> counts = RowImporter(&table_).Load(
         &source, [this](const std::string& fault) { faults_.push_back(fault); },
         [](const ImportCounts&) { return Status::Ok(); });
     remarks_ = source.remarks();
@@ -113,9 +113,9 @@ TEST_F(ImportSnapshotTest, SaysWhatItLeavesOut) {
   etcd_.Create("orphan", "v", 2, 9);
   ASSERT_TRUE(Read(bolt::testing::FileOf(etcd_.buckets)).ok());
   EXPECT_FALSE(remarks_.has_checksum);
-  EXPECT_EQ(remarks_.users.first, (std::vector<std::string>{"root", "web"}));
-  EXPECT_EQ(remarks_.roles.first, (std::vector<std::string>{"reader"}));
-  EXPECT_EQ(remarks_.orphans.first, (std::vector<std::string>{"orphan"}));
+  EXPECT_EQ(remarks_.users.names, (std::vector<std::string>{"root", "web"}));
+  EXPECT_EQ(remarks_.roles.names, (std::vector<std::string>{"reader"}));
+  EXPECT_EQ(remarks_.orphans.names, (std::vector<std::string>{"orphan"}));
   EXPECT_EQ(Keys(), (std::vector<std::string>{"orphan=v 2/2/1/0"}));
 }
 

@@ -18,18 +18,18 @@ constexpr Micros kImportTime = 1'767'225'650 * kSecond;  // 50 s into 2026
 
 class ImportTest : public ::testing::Test {
  protected:
-  Result<Imported> ImportText(const std::string& text, bool skips, Micros wall = kImportTime) {
-    ImportLines source(backup::SourceOf("keys.jsonl", text), text.size());
+  Result<ImportResult> ImportText(const std::string& text, bool skips, Micros wall = kImportTime) {
+    JsonLinesSource source(backup::MemorySource("keys.jsonl", text), text.size());
     return Import(&source, {out_,
                             {"alpha", {1, 2, 3}, kMaxSessions},
-                            Founders({1, 2, 3}).all,
+                            InitialMembers({1, 2, 3}).entries,
                             [wall] { return wall; },
                             [](const std::string&) {},
                             [](std::string_view, std::uint64_t, std::uint64_t) {},
                             skips ? std::nullopt : std::optional<Revision>(0)});
   }
   /// Every directory verifies, and has the base.
-  static void ExpectSound(const Imported& made, bool has_era) {
+  static void ExpectSound(const ImportResult& made, bool has_era) {
     ASSERT_EQ(made.directories.size(), 3U);
     for (const NewDirectory& directory : made.directories) {
       const VerifyReport report = Verify(directory.path);
@@ -49,14 +49,14 @@ class ImportTest : public ::testing::Test {
 };
 
 TEST_F(ImportTest, AllNodesStandOnTheGivenState) {
-  const Result<Imported> made = ImportText(testing::kSampleExport, false);
+  const Result<ImportResult> made = ImportText(testing::kSampleExport, false);
   ASSERT_TRUE(made.ok()) << made.status().message();
   EXPECT_EQ(made->new_revision, 90U);
   ExpectSound(made.value(), false);
 }
 
 TEST_F(ImportTest, ASkipMovesTheRevisionToTheClockAndBeginsAnEra) {
-  const Result<Imported> made = ImportText(testing::ExportOf({}), true);
+  const Result<ImportResult> made = ImportText(testing::ExportOf({}), true);
   ASSERT_TRUE(made.ok()) << made.status().message();
   EXPECT_EQ(made->new_revision, 5'000'000U);
   ExpectSound(made.value(), true);

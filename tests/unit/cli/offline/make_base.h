@@ -30,12 +30,13 @@ inline Status ReplayForBase(const storage::Ledger& ledger, Slot slot, kv::Table*
     }
     for (const Request& request : block.value()->requests) {
       // A skip reads the effects of the first block that it doubts.
-      if (Slot doubted = 0; SkipOf(request, &doubted) && next - doubted <= slot) {
+      if (Slot doubted = 0; ParseSkipRequest(request, &doubted) && next - doubted <= slot) {
         return Status::Usage("the recovery at slot " + std::to_string(next) + " doubts that block");
       }
     }
   }
-  return machine.version() < kSecondVersion ? NeedsVersion("a base", kSecondVersion) : Status::Ok();
+  return machine.version() < kSecondVersion ? NeedsVersionError("a base", kSecondVersion)
+                                            : Status::Ok();
 }
 
 /// `slot` 0: the last one that the ledger has as decided. Unless it `prunes`, it only writes the file.
@@ -66,7 +67,7 @@ inline Result<checkpoint::IndexPtr> MakeBase(const std::string& path, Slot slot,
                          ", and at most the decided slot, " + std::to_string(decided));
   }
   const auto base = std::make_shared<storage::BaseFile>();
-  Status status = storage::OpenBase(path, ledger, base, /*verifies=*/true);
+  Status status = storage::OpenBase(path, ledger, base, /*verify=*/true);
   const auto scratch = status.ok() ? ScratchState::Make(0) : status;
   status = scratch.status();
   if (status.ok() && base->slot() > 0) {
@@ -80,8 +81,8 @@ inline Result<checkpoint::IndexPtr> MakeBase(const std::string& path, Slot slot,
     return history.status();
   }
   storage::CheckpointTaker taker(path, slot, scratch.value()->state(), ledger,
-                                 history.value()->Levels());
-  const storage::CheckpointTaker::Taken file = storage::AwaitCheckpoint(&taker);
+                                 history.value()->LevelReader());
+  const storage::CheckpointTaker::FileResult file = storage::AwaitCheckpoint(&taker);
   status = file.status();
   if (status.ok() && prunes) {
     status = storage::MoveBase(file.value(), ledger, base.get());

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/common/version.h"
-#include "cli/offline/new_cluster_words.h"
+#include "cli/offline/new_cluster_text.h"
 #include "cli/offline/new_directories.h"
 #include "cli/offline/survivor_chain.h"
 #include "cli/offline/verify.h"
@@ -27,11 +27,11 @@ class RebuildTest : public SurvivorTest {
     const auto chosen = ChooseSurvivor(survivors->all);
     EXPECT_TRUE(chosen.ok()) << chosen.status().message();
     SurvivorChain old(survivors.value(), chosen.value());
-    return Rebuild(&old, {out_,
-                          nodes_.empty() ? old.ReadMembers().all : nodes_,
-                          {},
-                          [wall] { return wall; },
-                          [this](Slot done, std::uintmax_t) { progress_ = done; }});
+    return RebuildCluster(&old, {out_,
+                                 nodes_.empty() ? old.ReadMembers().entries : nodes_,
+                                 {},
+                                 [wall] { return wall; },
+                                 [this](Slot done, std::uintmax_t) { progress_ = done; }});
   }
   void LoseBlocks(NodeId node, Slot first, Slot last) {
     Lose(node, first, last);
@@ -59,7 +59,7 @@ TEST_F(RebuildTest, EveryNodeGetsTheWholeChainAndTheDecisionAllDecided) {
     EXPECT_TRUE(report.ok) << report.problem.message();
     EXPECT_EQ(report.blocks, 8U);
     EXPECT_EQ(report.decided, 7U);
-    EXPECT_EQ(report.tip_hash, made->decision->hash);
+    EXPECT_EQ(report.tip_hash, made->closing_block->hash);
     storage::Ledger::Options options;
     options.read_only = true;
     const auto ledger = storage::Ledger::Open(directory.path, chain_.front(), options);
@@ -67,7 +67,7 @@ TEST_F(RebuildTest, EveryNodeGetsTheWholeChainAndTheDecisionAllDecided) {
     EXPECT_EQ(ledger.value()->head().accepted, ledger.value()->head().promised);
     // Not above what the survivor had promised: that may be the last round there is.
     EXPECT_EQ(ledger.value()->head().promised.round, 1U);
-    EXPECT_EQ(ledger.value()->era(), made->decision->hash);
+    EXPECT_EQ(ledger.value()->era(), made->closing_block->hash);
     EXPECT_EQ(ledger.value()->Read(6).value()->hash, chain_[6]->hash);
     const auto opened = storage::DataDirectory::OpenExisting(directory.path);
     ASSERT_TRUE(opened.ok());
@@ -82,13 +82,13 @@ TEST_F(RebuildTest, TheDecisionNamesNewIncarnationsOfAllNodes) {
   const Incarnation old = storage::DataDirectory::OpenExisting(Path(2))->identity().incarnation;
   const auto made = RebuildFrom({Path(2)});
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->decision->slot(), 7U);
-  EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
-  EXPECT_EQ(made->decision->header.time, kNow);
-  ASSERT_EQ(made->decision->requests.size(), 3U);  // This chain names no signers.
-  EXPECT_EQ(made->decision->requests[1].op, Op::kRecover);
+  EXPECT_EQ(made->closing_block->slot(), 7U);
+  EXPECT_EQ(made->closing_block->header.parent, chain_[6]->hash);
+  EXPECT_EQ(made->closing_block->header.time, kNow);
+  ASSERT_EQ(made->closing_block->requests.size(), 3U);  // This chain names no signers.
+  EXPECT_EQ(made->closing_block->requests[1].op, Op::kRecover);
   std::set<Incarnation> drawn = {old, 0xA1, 0xA2, 0xA3, 0};
-  const Incarnations named = IncarnationsIn(*made->decision);
+  const Incarnations named = IncarnationsIn(*made->closing_block);
   for (const NewDirectory& directory : made->directories) {
     EXPECT_EQ(named.at(directory.node), directory.incarnation);
     EXPECT_TRUE(drawn.insert(directory.incarnation).second);
@@ -104,10 +104,11 @@ TEST_F(RebuildTest, TheMembersAreThoseAtTheEndOfTheKeptChain) {
     out_ = dir_.Sub(name);
     const auto made = RebuildFrom({survivor}, name[0] == 'f' ? kNow : kNow + kSecond);
     ASSERT_TRUE(made.ok()) << made.status().message();
-    const std::vector<Member> table = MembersOf(made->decision->requests.at(2)).value().all;
-    ASSERT_EQ(IdsOfNodes(table), (std::vector<NodeId>{1, 2, 4}));
+    const std::vector<Member> table =
+        ParseMembersRequest(made->closing_block->requests.at(2)).value().entries;
+    ASSERT_EQ(MemberIds(table), (std::vector<NodeId>{1, 2, 4}));
     EXPECT_EQ(table[2], (Member{4, MemberRole::kLearner, 0, 8, {"four", 1, 2}}));
-    EXPECT_EQ(IncarnationsIn(*made->decision).size(), 2U);
+    EXPECT_EQ(IncarnationsIn(*made->closing_block).size(), 2U);
     for (const NewDirectory& directory : made->directories) {
       const VerifyReport report = Verify(directory.path);
       EXPECT_TRUE(report.ok) << report.problem.message();
@@ -120,11 +121,11 @@ TEST_F(RebuildTest, ALearnerStaysOneUnlessNobodyElseVotes) {
   Write(1, {.round = 7, .tip = 9, .decided = 9});
   for (const auto& [nodes, role] : {std::pair(std::vector<NodeId>{4, 5}, MemberRole::kLearner),
                                     std::pair(std::vector<NodeId>{4}, MemberRole::kVoter)}) {
-    nodes_ = Founders(nodes).all;
+    nodes_ = InitialMembers(nodes).entries;
     const auto made = RebuildFrom({Path(1)});
     ASSERT_TRUE(made.ok()) << made.status().message();
     EXPECT_EQ(made->directories.front().role, role);
-    EXPECT_EQ(IncarnationsIn(*made->decision).size(), 1U);
+    EXPECT_EQ(IncarnationsIn(*made->closing_block).size(), 1U);
     std::filesystem::remove_all(out_);
   }
 }
@@ -143,7 +144,7 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
   const auto made = RebuildFrom({Path(1), Path(2)});
   ASSERT_TRUE(made.ok()) << made.status().message();
   Slot doubted = 0;
-  EXPECT_EQ(SkipOf(made->decision->requests.back(), &doubted), 5'000'000U);
+  EXPECT_EQ(ParseSkipRequest(made->closing_block->requests.back(), &doubted), 5'000'000U);
   EXPECT_EQ(doubted, 2U);
   EXPECT_EQ(NewClusterJson(made.value())["new_revision"], 5'000'000U);
   EXPECT_NE(ConsequencesText(made.value()).find("continue from 5000000"), std::string::npos);
@@ -152,7 +153,7 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
 TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {
   {
     NewDirectories directories(chain_.front(), Parameters(), {1, 2, 3}, out_ + ".partial");
-    ASSERT_TRUE(directories.Make().ok());
+    ASSERT_TRUE(directories.Create().ok());
   }
   const std::string path = out_ + ".partial/node2";
   for (const Status& opened :
@@ -221,7 +222,7 @@ TEST_F(RebuildTest, LostBlocksAreTakenFromAnotherSurvivorOrRefused) {
   EXPECT_TRUE(NothingIsLeft());
   const auto made = RebuildFrom({Path(1), Path(2)});
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
+  EXPECT_EQ(made->closing_block->header.parent, chain_[6]->hash);
   EXPECT_TRUE(Verify(made->directories[2].path).ok);
 }
 
@@ -231,7 +232,7 @@ TEST_F(RebuildTest, ABlockThatIsHiddenByAWrongOneIsFoundByItsHash) {
       3, *chain::Seal(3, chain_[2]->hash, 1003, {Put("key3", "forged")}));
   const auto made = RebuildFrom({Path(1)});
   ASSERT_TRUE(made.ok()) << made.status().message();
-  EXPECT_EQ(made->decision->header.parent, chain_[6]->hash);
+  EXPECT_EQ(made->closing_block->header.parent, chain_[6]->hash);
 }
 
 TEST_F(RebuildTest, HeadsOverBlocksThatAreLostDoNotGoIntoTheNewCluster) {

@@ -16,7 +16,7 @@ using testing::SurvivorTest;
 
 class RecoverTest : public SurvivorTest {
  protected:
-  int Run(RecoverCommand command, const std::string& typed = "") {
+  int Run(RecoverOptions command, const std::string& typed = "") {
     std::istringstream in(typed);
     std::ostringstream out;
     std::ostringstream err;
@@ -53,7 +53,7 @@ TEST_F(RecoverTest, ItSaysWhatStandsThereAndWhatMayBeLostBeforeItAsks) {
 TEST_F(RecoverTest, AClusterFileNamesOtherNodesOfTheSameCluster) {
   Write(2, {.round = 7, .tip = 6, .decided = 6});
   const std::string node = "[[node]]\nid = 5\nhost = '127.0.0.1'\nclient_port = 1\npeer_port = 2\n";
-  const RecoverCommand command{{Path(2)}, "", "test", true, {}, dir_.Sub("cluster.toml")};
+  const RecoverOptions command{{Path(2)}, "", "test", true, {}, dir_.Sub("cluster.toml")};
   storage::WriteFile(command.config, "[cluster]\nname = 'other'\n" + node);
   EXPECT_EQ(Run(command), 2);
   ExpectSays(out_, "Name the file of that cluster");

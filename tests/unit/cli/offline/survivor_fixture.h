@@ -102,13 +102,14 @@ class SurvivorTest : public ::testing::Test {
 
   /// Appends three blocks: the first table, node 4 as a learner, and the removal of node 3.
   void ChangeMembers() {
-    std::vector<Member> all = VotersOf({{1, 0xA1}, {2, 0xA2}, {3, 0xA3}}).all;
-    chain_.push_back(chain::Seal(7, chain_.back()->hash, 1007,
-                                 {VersionRequest(kFourthVersion), MembersRequest({0, all})}));
+    std::vector<Member> all = MembersFromIncarnations({{1, 0xA1}, {2, 0xA2}, {3, 0xA3}}).entries;
+    chain_.push_back(
+        chain::Seal(7, chain_.back()->hash, 1007,
+                    {MakeVersionRequest(kFourthVersion), MakeMembersRequest({0, all})}));
     all.push_back({4, MemberRole::kLearner, 0, 8, {"four", 1, 2}});
-    Extend(MembersRequest({7, all}));
+    Extend(MakeMembersRequest({7, all}));
     all.erase(all.begin() + 2);
-    Extend(MembersRequest({8, all}));
+    Extend(MakeMembersRequest({8, all}));
   }
 
   storage::TempDirectory dir_;

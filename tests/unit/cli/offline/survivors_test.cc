@@ -82,7 +82,8 @@ TEST_F(SurvivorsTest, OneWithoutItsGuardCountsAndItsFlawIsNamed) {
   Write(2, {.round = 3, .tip = 5, .decided = 5});
   std::filesystem::remove(Path(1) + "/guard");
   EXPECT_EQ(Chosen({Path(2), Path(1)}), 1U);
-  EXPECT_NE(OpenSurvivors({Path(1)})->all[0].flaw.find(Path(1) + "/guard"), std::string::npos);
+  EXPECT_NE(OpenSurvivors({Path(1)})->all[0].startup_error.find(Path(1) + "/guard"),
+            std::string::npos);
 }
 
 TEST_F(SurvivorsTest, SoDoesOneThatIsBehindItsGuard) {

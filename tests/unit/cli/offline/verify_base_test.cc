@@ -30,8 +30,8 @@ class VerifyBaseTest : public storage::BaseStage {
     write.needed = true;
     write.head = ledger->head();
     write.head.tip = tip.slot() + 1;
-    write.blocks = {
-        chain::Seal(write.head.tip, tip.hash, tip.header.time, {PruneRequest({kBase, digest, 1})})};
+    write.blocks = {chain::Seal(write.head.tip, tip.hash, tip.header.time,
+                                {MakePruneRequest({kBase, digest, 1})})};
     ledger->Commit(write);
     chain_.push_back(write.blocks.front());
   }

@@ -52,7 +52,8 @@ TEST_F(VerifyFilesTest, DamageInATableOfTheLedgerIsNamedThoughNoBlockStandsThere
 }
 
 TEST_F(VerifyFilesTest, ADamagedSigningKeyIsNamed) {
-  ASSERT_TRUE(storage::SigningSeedOf(storage::DataDirectory::OpenExisting(Path(1)).value()).ok());
+  ASSERT_TRUE(
+      storage::LoadOrCreateSigningSeed(storage::DataDirectory::OpenExisting(Path(1)).value()).ok());
   storage::FlipBit(Path(1) + "/key.copy", 20);
   ExpectNamed(Path(1) + "/key.copy");
 }

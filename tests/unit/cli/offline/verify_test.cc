@@ -58,7 +58,7 @@ TEST_F(VerifyTest, AHistoryThatDiffersFromTheChainIsFound) {
   WriteChain(node_, 600, 600);
   {
     const auto node = Recall(node_, cluster_);
-    while (!node->history->progress().whole()) {
+    while (!node->history->progress().is_complete()) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
   }
@@ -235,7 +235,7 @@ TEST_F(VerifyTest, EachFieldOfTheHeadIsComparedWithGuardIdentityAndChain) {
     const VerifyReport report = Verify(node_);
     EXPECT_EQ(report.problem.code(), Code::kIntegrity);
     std::string said = report.problem.message();
-    for (const std::string& sentence : report.besides) {
+    for (const std::string& sentence : report.other_problems) {
       said += "\n" + sentence;
     }
     EXPECT_NE(said.find(found), std::string::npos) << found << " | " << said;

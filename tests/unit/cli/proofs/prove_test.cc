@@ -5,10 +5,10 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "cli/proofs/kept_heads.h"
 #include "cli/proofs/proof_file.h"
-#include "client/head_memory.h"
-#include "client/link/acquaintance.h"
+#include "cli/proofs/saved_head_commands.h"
+#include "client/head_store.h"
+#include "client/link/cluster_pin.h"
 #include "core/chain/fork.h"
 #include "storage/files/files.h"
 #include "tests/unit/base/common/contains.h"
@@ -63,7 +63,7 @@ class ProveVerbTest : public testing::Test {
     Said said;
     CLI::App app;
     AddProve(&app, &said.code, streams);
-    AddKeptHeads(app.add_subcommand("head"), &said.code, streams);
+    AddSavedHeadCommands(app.add_subcommand("head"), &said.code, streams);
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
     said.out = out.str();
     said.err = err.str();
@@ -85,7 +85,7 @@ TEST_F(ProveVerbTest, AReceiptThatHoldsSaysWhatItShows) {
 }
 
 TEST(HeadTextTest, OneMemberIsSingular) {
-  chain::Proven proven;
+  chain::VerifiedProof proven;
   proven.head.signed_at[1] = 1;
   proven.signers[1] = {};
   EXPECT_TRUE(Contains(HeadText(proven), "signed by node 1 of 1 member, ")) << HeadText(proven);
@@ -122,8 +122,8 @@ TEST_F(ProveVerbTest, AProofIsComparedWithTheHeadThatTheUserRemembers) {
   ::setenv("XDG_STATE_HOME", state.c_str(), 1);
   const std::string known = KeepHead(Stage(), 30, 0);
   const ProofFile file = OpenProof(known, Stage().trusted()).value();
-  const client::HeadMemory memory(client::StateDirectory("heads"));
-  ASSERT_TRUE(memory.Take(file.proof, file.proven).ok());
+  const client::HeadStore memory(client::StateDirectory("heads"));
+  ASSERT_TRUE(memory.Update(file.proof, file.proven).ok());
   EXPECT_TRUE(Contains(Run({"prove", "verify", known}).out, "agrees with the head of 30 blocks"));
   EXPECT_TRUE(
       Contains(Run({"prove", "verify", KeepHead(Stage(), 38, 0)}).out, "not compared with"));
@@ -168,13 +168,14 @@ TEST_F(ProveVerbTest, AWitnessGetsAHeadAndItsSignatureIsJoined) {
 
   const chain::SignerSeed seed = chain::SeedOf("witness");
   const chain::Verifier witness{"example.org/w", chain::SignatureType::kCosignature,
-                                chain::PublicHalf(seed)};
+                                chain::DerivePublicKey(seed)};
   const chain::Head head = chain::ParseHead(chain::ParseNote(before.head)->text).value();
   const std::string line =
-      chain::FormatNote({"", {chain::LineOf(witness, chain::Cosign(head, seed, 7))}}).substr(1);
-  EXPECT_EQ(Run({"prove", "verify", path, "--witness", witness.Text()}).code, 6);
+      chain::FormatNote({"", {chain::MakeCosignatureLine(witness, chain::Cosign(head, seed, 7))}})
+          .substr(1);
+  EXPECT_EQ(Run({"prove", "verify", path, "--witness", witness.Format()}).code, 6);
   EXPECT_EQ(Run({"head", "join", path, Keep("line", line)}, false).code, 0);
-  EXPECT_EQ(Run({"prove", "verify", path, "--witness", witness.Text()}).code, 0);
+  EXPECT_EQ(Run({"prove", "verify", path, "--witness", witness.Format()}).code, 0);
 }
 
 }  // namespace

@@ -10,9 +10,10 @@ namespace cairn::cli {
 namespace {
 
 TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
-  const Request record = MembersRequest({7,
-                                         {{1, MemberRole::kVoter, 0xab, 0, {"db1", 5001, 5101}},
-                                          {4, MemberRole::kJoining, 0, 9, {"db4", 5001, 5101}}}});
+  const Request record =
+      MakeMembersRequest({7,
+                          {{1, MemberRole::kVoter, 0xab, 0, {"db1", 5001, 5101}},
+                           {4, MemberRole::kJoining, 0, 9, {"db4", 5001, 5101}}}});
   EXPECT_EQ(RequestText(record, "admin"),
             "members: node 1 (voter) at db1:5001, node 4 (joining) at db4:5001  (by admin)");
   const text::Json value = json::RequestJson(record, "")["value"];
@@ -23,13 +24,14 @@ TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
 }
 
 TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
-  const client::Roll roll =
-      client::TakeRoll({Report(1, api::NodeRole::kLeader, 9, 1, true),
-                        Report(2, api::NodeRole::kFollower, 9, 1, true),
-                        Report(3, api::NodeRole::kFollower, 9, 1, true),
-                        Report(4, api::NodeRole::kFollower, 9, 1, true), Silent(5)});
-  EXPECT_EQ(BearsText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
-  EXPECT_EQ(BearsText(client::TakeRoll({Report(1, api::NodeRole::kLeader, 9, 1, true)})),
+  const client::MembershipView roll =
+      client::BuildMembershipView({Report(1, api::NodeRole::kLeader, 9, 1, true),
+                                   Report(2, api::NodeRole::kFollower, 9, 1, true),
+                                   Report(3, api::NodeRole::kFollower, 9, 1, true),
+                                   Report(4, api::NodeRole::kFollower, 9, 1, true), Silent(5)});
+  EXPECT_EQ(FaultToleranceText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
+  EXPECT_EQ(FaultToleranceText(
+                client::BuildMembershipView({Report(1, api::NodeRole::kLeader, 9, 1, true)})),
             "1 voter tolerates no failure");
 }
 

@@ -48,12 +48,12 @@ TEST(RetentionTextTest, TheChainShowsEachRecord) {
   const auto value = [](const Request& request) {
     return text::Dump(json::RequestJson(request, "")["value"]);
   };
-  const Request retain = RetainRequest({RetentionPolicy::Kind::kCompacted});
+  const Request retain = MakeRetainRequest({RetentionPolicy::Kind::kCompacted});
   EXPECT_EQ(RequestText(retain, "anna"), "retain compacted  (by anna)");
   EXPECT_EQ(value(retain), R"({"retain":"compacted","retain_seconds":null,"drop_hashes":false})");
-  EXPECT_EQ(RequestText(CheckpointRequest(), ""), "checkpoint");
-  EXPECT_EQ(value(CheckpointRequest({.ordered = true})), R"({"ordered":true})");
-  const Request prune = PruneRequest({.slot = 7, .revision = 5});
+  EXPECT_EQ(RequestText(MakeCheckpointRequest(), ""), "checkpoint");
+  EXPECT_EQ(value(MakeCheckpointRequest({.forced = true})), R"({"ordered":true})");
+  const Request prune = MakePruneRequest({.slot = 7, .revision = 5});
   const std::string digest = Hash{}.Hex();
   EXPECT_EQ(RequestText(prune, ""), "prune below slot 7: checkpoint " + digest + " at revision 5");
   EXPECT_EQ(value(prune),

@@ -18,14 +18,14 @@ bool Readable(const ConsoleChannel& channel, int timeout_ms) {
 TEST(ConsoleChannelTest, NobodyAskedNothingWaits) {
   ConsoleChannel channel;
   EXPECT_FALSE(Readable(channel, 0));
-  EXPECT_FALSE(channel.Take().has_value());
+  EXPECT_FALSE(channel.TakeRequest().has_value());
 }
 
 TEST(ConsoleChannelTest, AQuestionWakesTheLoopAndItsPagesComeBackInOrder) {
   ConsoleChannel channel;
   std::vector<std::string> pages;
   std::thread console([&] {
-    Page page = channel.Ask("printBlockchain");
+    ConsolePage page = channel.Send("printBlockchain");
     pages.push_back(page.text);
     while (page.more) {
       page = channel.Next();
@@ -34,11 +34,11 @@ TEST(ConsoleChannelTest, AQuestionWakesTheLoopAndItsPagesComeBackInOrder) {
   });
   for (int i = 1; i <= 3; ++i) {
     EXPECT_TRUE(Readable(channel, -1));
-    const auto question = channel.Take();
+    const auto question = channel.TakeRequest();
     ASSERT_TRUE(question.has_value());
     EXPECT_EQ(question->next, i > 1);
     EXPECT_EQ(question->line, i == 1 ? "printBlockchain" : "");
-    channel.Answer({"page " + std::to_string(i), i < 3, false});
+    channel.Reply({"page " + std::to_string(i), i < 3, false});
   }
   console.join();
   EXPECT_EQ(pages, (std::vector<std::string>{"page 1", "page 2", "page 3"}));
@@ -46,12 +46,12 @@ TEST(ConsoleChannelTest, AQuestionWakesTheLoopAndItsPagesComeBackInOrder) {
 
 TEST(ConsoleChannelTest, ATakenQuestionWakesTheLoopNoMore) {
   ConsoleChannel channel;
-  std::thread console([&] { (void)channel.Ask("status"); });
+  std::thread console([&] { (void)channel.Send("status"); });
   EXPECT_TRUE(Readable(channel, -1));
-  EXPECT_TRUE(channel.Take().has_value());
+  EXPECT_TRUE(channel.TakeRequest().has_value());
   EXPECT_FALSE(Readable(channel, 0));
-  EXPECT_FALSE(channel.Take().has_value());
-  channel.Answer({});
+  EXPECT_FALSE(channel.TakeRequest().has_value());
+  channel.Reply({});
   console.join();
 }
 
@@ -62,13 +62,13 @@ TEST(ConsoleChannelTest, EveryLineGetsItsOwnAnswer) {
   std::thread console([&] {
     for (int i = 0; i < kLines; ++i) {
       const std::string line = "line " + std::to_string(i);
-      right += channel.Ask(line).text == "answer to " + line ? 1 : 0;
+      right += channel.Send(line).text == "answer to " + line ? 1 : 0;
     }
   });
   for (int answered = 0; answered < kLines;) {
     EXPECT_TRUE(Readable(channel, -1));
-    if (const auto question = channel.Take()) {
-      channel.Answer({"answer to " + question->line, false, false});
+    if (const auto question = channel.TakeRequest()) {
+      channel.Reply({"answer to " + question->line, false, false});
       ++answered;
     }
   }

@@ -32,7 +32,7 @@ class ConsoleTest : public ::testing::Test {
     console_.emplace(&nodes_[1]);
   }
   std::string Say(const std::string& line) {
-    Page page = console_->Execute(line);
+    ConsolePage page = console_->Execute(line);
     std::string text = page.text;
     pages_ = 1;
     while (page.more) {
@@ -40,12 +40,12 @@ class ConsoleTest : public ::testing::Test {
       text += page.text;
       ++pages_;
     }
-    EXPECT_FALSE(page.leave) << line;
+    EXPECT_FALSE(page.quit) << line;
     return text;
   }
 
   Nodes nodes_;
-  std::optional<Console> console_;
+  std::optional<ServerConsole> console_;
   int pages_ = 0;
 };
 
@@ -135,7 +135,7 @@ TEST_F(ConsoleTest, LongAnswersComeInPagesThatMissNothing) {
   EXPECT_EQ(lines.front(), "\"key1\" = \"v\"");
   EXPECT_EQ(lines.back(), "\"key999\" = \"v\"");
 
-  Page page = console_->Execute("printKVStore");
+  ConsolePage page = console_->Execute("printKVStore");
   const api::Write write{node::testing::PutRequest(1593, "a", "between two pages")};
   ASSERT_EQ(std::get<api::Answer>(nodes_.Call(1, write)).code, Code::kOk);
   while (page.more) {
@@ -239,14 +239,14 @@ TEST_F(ConsoleTest, ALineThatCantBeTakenApartIsAnsweredWithTheReason) {
 TEST_F(ConsoleTest, HelpListsEveryCommand) {
   Start();
   const std::string text = Say("help");
-  for (const std::string& name : Console::CommandNames()) {
+  for (const std::string& name : ServerConsole::CommandNames()) {
     EXPECT_TRUE(Contains(text, "  " + name)) << name;
   }
   EXPECT_TRUE(Contains(text, "failLink(A,B)"));
 }
 
 TEST_F(ConsoleTest, CompletionKnowsWhichCommandsTakeParentheses) {
-  const std::vector<std::string> names = Console::CommandNames();
+  const std::vector<std::string> names = ServerConsole::CommandNames();
   EXPECT_NE(std::find(names.begin(), names.end(), "failLink("), names.end());
   EXPECT_NE(std::find(names.begin(), names.end(), "printQueue"), names.end());
 }
@@ -261,7 +261,7 @@ TEST_F(ConsoleTest, OldHandsHearThatItIsConnected) {
 TEST_F(ConsoleTest, TheCommandToLeaveLeaves) {
   Start();
   for (const std::string line : {"e", "quit", "EXIT"}) {
-    EXPECT_TRUE(console_->Execute(line).leave) << line;
+    EXPECT_TRUE(console_->Execute(line).quit) << line;
   }
   EXPECT_EQ(Say("?"), Say("help"));
 }

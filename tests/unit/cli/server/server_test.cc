@@ -20,7 +20,7 @@ class ServerDeathTest : public ::testing::Test {
   ServerDeathTest() { ::testing::FLAGS_gtest_death_test_style = "threadsafe"; }
 
   /// Writes the lines into standard input, and serves. The exit code becomes that of the process.
-  [[noreturn]] static void Serve(const ServerCommand& command, const std::string& lines = "") {
+  [[noreturn]] static void Serve(const ServerArgs& command, const std::string& lines = "") {
     int ends[2];
     if (::pipe(ends) != 0 || ::dup2(ends[0], STDIN_FILENO) < 0 ||
         ::write(ends[1], lines.data(), lines.size()) != static_cast<ssize_t>(lines.size())) {

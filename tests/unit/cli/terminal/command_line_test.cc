@@ -16,7 +16,7 @@ Words Parse(const std::string& line) {
     EXPECT_EQ(parsed.status().code(), Code::kUsage);
     return {"!", parsed.status().message()};
   }
-  Words words = {parsed->word};
+  Words words = {parsed->name};
   words.insert(words.end(), parsed->arguments.begin(), parsed->arguments.end());
   return words;
 }

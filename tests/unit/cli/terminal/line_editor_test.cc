@@ -76,7 +76,7 @@ TEST(LineEditorTest, WhereNobodyIsAskedForALineOnlyTheLinesBesideAreWritten) {
   const Input input(PipeWith(""));
   LineEditor editor("never shown> ", {});
   ::testing::internal::CaptureStdout();
-  editor.Beside([] { std::printf("beside\n"); });
+  editor.PrintAbovePrompt([] { std::printf("beside\n"); });
   EXPECT_EQ(::testing::internal::GetCapturedStdout(), "beside\n");
 }
 

@@ -96,7 +96,7 @@ TEST_F(ReceiptTest, AReceiptThatIsWrongSaysSo) {
   std::string receipt;
   ASSERT_TRUE(client_.Put("key 0", "value", &receipt).ok());
   Client::Proven proven;
-  const std::string other = chain::OriginOf(Stage().At(5).hash);
+  const std::string other = chain::MakeOrigin(Stage().At(5).hash);
   EXPECT_EQ(Client::CheckReceipt(receipt, other, &proven).outcome, Outcome::kIntegrity);
   EXPECT_EQ(Client::CheckReceipt(receipt, "cairn/", &proven).outcome, Outcome::kUsage);
   receipt[receipt.size() / 2] ^= 1;

@@ -104,7 +104,7 @@ TEST_F(LibraryTest, AnIdleSessionWithAnAbandonedWriteIsFencedBeforeTheNextWrite)
   fake_.SetAnswers([](const api::CallBody&) { return std::nullopt; });
   ASSERT_EQ(client_.Put("k", "old").outcome, Outcome::kUnknown);
   const Request old = fake_.nodes[fake_.order.front()].WriteAt(0);
-  fake_.now += 2 * ops::kSessionIdle;
+  fake_.now += 2 * ops::kSessionIdleTimeout;
   std::vector<Request> sent;
   bool answers = false;
   fake_.SetAnswers([&](const api::CallBody& body) {
@@ -118,7 +118,7 @@ TEST_F(LibraryTest, AnIdleSessionWithAnAbandonedWriteIsFencedBeforeTheNextWrite)
     EXPECT_EQ(fence.client, old.client);
     EXPECT_GT(fence.first_open, old.sequence);
   }
-  fake_.now += 2 * ops::kSessionIdle;
+  fake_.now += 2 * ops::kSessionIdleTimeout;
   answers = true;
   sent.clear();
   EXPECT_TRUE(client_.Put("k", "new").ok());
@@ -156,7 +156,7 @@ TEST_F(LibraryTest, AWatchGoesOnWhereItWas) {
         .entries = {{.key = "k", .value = "v", .revision = call.revision + 1, .version = 1}},
         .count = 1,
         .revision = call.revision + 1,
-        .place = call.place + 1};
+        .change_offset = call.change_offset + 1};
   });
   for (const std::uint64_t revision : {5U, 6U}) {
     ASSERT_TRUE(client_.Next(&watch, &changes).ok());
@@ -215,7 +215,7 @@ TEST_F(LibraryTest, ARevisionThatCantBeReadIsNoMissingKey) {
 // Or the node would need its index of versions as soon as somebody writes between the two passes.
 TEST_F(LibraryTest, ADescendingRangeHasTheNodeKeepItsState) {
   fake_.SetAnswers([](const api::CallBody& body) {
-    EXPECT_TRUE(std::get<api::RangeCall>(body).goes_on);
+    EXPECT_TRUE(std::get<api::RangeCall>(body).is_continuation);
     return api::RangePart{.slot = 9, .revision = 5};
   });
   EXPECT_TRUE(client_.Range({"a", "z"}, {.descending = true}, [](const auto&) {}).ok());

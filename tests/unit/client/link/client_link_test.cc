@@ -7,27 +7,27 @@
 #include <thread>
 
 #include "net/codec/client_codec.h"
-#include "unit/node/door/nodes.h"
+#include "unit/node/ports/nodes.h"
 
 namespace cairn::client {
 namespace {
 
-using door::testing::Nodes;
+using ports::testing::Nodes;
 
 constexpr std::chrono::milliseconds kForever = std::chrono::hours(1);
 constexpr std::chrono::milliseconds kOnItsWay(20);
 
-std::unique_ptr<ClientLink> Connect(const door::testing::Nodes::Options& node,
+std::unique_ptr<ClientLink> Connect(const ports::testing::Nodes::Options& node,
                                     std::uint8_t cluster = 0xaa,
                                     const std::string& name = "alpha") {
   Result<std::unique_ptr<ClientLink>> link =
-      ClientLink::Open("127.0.0.1", node.client_port, door::testing::Nodes::HashOf(cluster), name);
+      ClientLink::Open("127.0.0.1", node.client_port, ports::testing::Nodes::HashOf(cluster), name);
   EXPECT_TRUE(link.ok());
   return std::move(link).value();
 }
 
 // Answers each waiting call with the digits of its id.
-void AnswerAll(door::testing::Nodes::Node& node) {
+void AnswerAll(ports::testing::Nodes::Node& node) {
   for (const engine::InboundCall& call : node.calls) {
     node.door->Reply(call.address, api::FaultDone{std::to_string(call.address.call_id)});
   }
@@ -152,7 +152,7 @@ TEST(ClientLinkTest, LinksOfOneContextAreWaitedForTogether) {
   std::vector<ClientLink*> all;
   for (const NodeId id : {1U, 2U}) {
     auto link = ClientLink::Open("127.0.0.1", nodes[id].options.client_port,
-                                 door::testing::Nodes::HashOf(0xaa), "alpha", context.value());
+                                 ports::testing::Nodes::HashOf(0xaa), "alpha", context.value());
     ASSERT_TRUE(link.ok());
     links.push_back(std::move(link).value());
     all.push_back(links.back().get());
@@ -267,7 +267,7 @@ TEST(ClientLinkTest, ACallOverALimitIsToldWhichOne) {
 }
 
 TEST(ClientLinkTest, WithoutANodeACallWaitsHereAndIsSurelyNotSent) {
-  door::testing::Nodes::Options nobody;
+  ports::testing::Nodes::Options nobody;
   nobody.client_port = net::testing::FreePort();
   const auto link = Connect(nobody);
   for (std::size_t i = 0; i < kMaxOpenRequests; ++i) {
@@ -307,7 +307,7 @@ TEST(ClientLinkTest, AThousandClientsAtOnceAreServed) {
   zmq::context_t context(1, 2 * kClients);
   const net::ClientHeader header{
       .version = net::kWireVersion,
-      .cluster = {.genesis = door::testing::Nodes::HashOf(0xaa), .name = "alpha"},
+      .cluster = {.genesis = ports::testing::Nodes::HashOf(0xaa), .name = "alpha"},
       .node = 1};
   net::CallBatch hello(header);
   std::vector<zmq::socket_t> clients;

@@ -54,7 +54,7 @@ TEST_F(ExchangeTest, AnUpgradeThatALeaderMayHaveProposedHasAnUnknownOutcome) {
   fake_.nodes[1].welcome.leader = 1;
   EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnknownOutcome);
   fake_.SetAnswers([](const api::CallBody&) {
-    return api::AnswerOf({Code::kUnavailable, "node 3 is down", Reason::kUpgradeRefused});
+    return api::AnswerFromStatus({Code::kUnavailable, "node 3 is down", Reason::kUpgradeRefused});
   });
   EXPECT_EQ(client_.Manage(upgrade).code, Code::kUnavailable);
 }

@@ -30,7 +30,7 @@ class RouteTest : public ::testing::Test {
 };
 
 TEST_F(RouteTest, ThePreferredNodeIsFirstThenWhoLeadsThenWhoAnsweredLast) {
-  view_.good = 3;
+  view_.last_good_node = 3;
   EXPECT_EQ(MakeRoute().First(), 3U);
   view_.leader = 2;
   EXPECT_EQ(MakeRoute().First(), 2U);
@@ -43,7 +43,7 @@ TEST_F(RouteTest, ANodeThatWasSilentIsPassedOver) {
   links_.at(2).Silent();
   Route route = MakeRoute();
   EXPECT_EQ(route.First(), 1U);
-  route.Asked(1);
+  route.MarkTried(1);
   EXPECT_EQ(route.Next(1, 2), 3U) << "even if somebody says that it leads";
   fake_.now += 10 * kSecond;
   EXPECT_EQ(route.Next(1, 2), 2U);
@@ -51,14 +51,14 @@ TEST_F(RouteTest, ANodeThatWasSilentIsPassedOver) {
 
 TEST_F(RouteTest, WhoIsNamedAsLeaderIsNextAndEachIsAskedOnceARound) {
   Route route = MakeRoute();
-  route.Asked(1);
+  route.MarkTried(1);
   EXPECT_EQ(route.Next(1, 3), 3U);
-  route.Asked(3);
+  route.MarkTried(3);
   EXPECT_EQ(route.Next(3, 1), 2U) << "two nodes that name each other leave the third its turn";
-  route.Asked(2);
+  route.MarkTried(2);
   EXPECT_EQ(route.Next(2, 0), 3U) << "a new round";
-  EXPECT_TRUE(route.Usable(1));
-  EXPECT_EQ(route.asked(), (std::set<NodeId>{1, 2, 3}));
+  EXPECT_TRUE(route.IsUsable(1));
+  EXPECT_EQ(route.tried(), (std::set<NodeId>{1, 2, 3}));
 }
 
 TEST_F(RouteTest, WhoWantsOneNodeOnlyIsSentToNoOther) {
@@ -67,7 +67,7 @@ TEST_F(RouteTest, WhoWantsOneNodeOnlyIsSentToNoOther) {
   links_.at(2).Silent();
   Route route = MakeRoute();
   EXPECT_EQ(route.First(), 2U);
-  route.Asked(2);
+  route.MarkTried(2);
   EXPECT_EQ(route.Next(2, 1), 2U);
 }
 
@@ -75,16 +75,16 @@ TEST_F(RouteTest, ItIsHopelessWhenAllWereAskedAndEachRefusesForGood) {
   options_.preferred = 2;
   Route route = MakeRoute();
   for (const NodeId node : {1U, 2U, 3U}) {
-    EXPECT_EQ(route.Hopeless(), nullptr) << node;
+    EXPECT_EQ(route.PermanentRefusal(), nullptr) << node;
     Refuse(node, Code::kUsage, node == 2 ? "the preferred one's reason" : "another version");
-    route.Asked(node);
+    route.MarkTried(node);
   }
-  ASSERT_NE(route.Hopeless(), nullptr);
-  EXPECT_EQ(route.Hopeless()->message(), "the preferred one's reason");
-  EXPECT_EQ(route.Refusals(),
+  ASSERT_NE(route.PermanentRefusal(), nullptr);
+  EXPECT_EQ(route.PermanentRefusal()->message(), "the preferred one's reason");
+  EXPECT_EQ(route.DescribeRefusals(),
             "nodes 1 and 3 refuse: another version; node 2 refuses: the preferred one's reason; ");
   Refuse(3, Code::kUnavailable, "it mends its disk");
-  EXPECT_EQ(route.Hopeless(), nullptr) << "that passes";
+  EXPECT_EQ(route.PermanentRefusal(), nullptr) << "that passes";
 }
 
 }  // namespace

@@ -13,22 +13,23 @@ class AuditTest : public testing::Test {
  protected:
   void KeepFile(const RegroupStage::KeyNames& keys) {
     const Proof head = stage_.HeadProof(keys);
-    trusted_.kept = std::make_shared<Proven>(CheckProof(head, ClaimedBy(head)).value());
+    trusted_.kept_proof =
+        std::make_shared<VerifiedProof>(CheckProof(head, ClaimedAnchors(head)).value());
   }
   [[nodiscard]] Proof ProveAfter(const RegroupStage::KeyNames& keys, KeptTiles tiles = {}) const {
-    Archive archive = stage_.archive();
-    archive.after = trusted_.kept->head.head.size;
+    ProofSource archive = stage_.archive();
+    archive.after = trusted_.kept_proof->head.head.size;
     archive.tiles = std::move(tiles);
     const Proof proof =
         ProveHead(archive, *stage_.At(stage_.size() - 1), 0, stage_.SignedBy(keys)).value();
     return ParseProof(FormatProof(proof)).value();
   }
-  [[nodiscard]] Result<Proven> Check(const Proof& proof) const {
+  [[nodiscard]] Result<VerifiedProof> Check(const Proof& proof) const {
     return Audit(trusted_).Check(proof);
   }
 
   RegroupStage stage_;
-  Trusted trusted_ = stage_.trusted();
+  TrustAnchors trusted_ = stage_.trusted();
 };
 
 TEST_F(AuditTest, ANodeDoesNotPassTheKeptListWithoutItsMajority) {
@@ -38,13 +39,13 @@ TEST_F(AuditTest, ANodeDoesNotPassTheKeptListWithoutItsMajority) {
   stage_.Regroup({"1", "2", "4"});
   stage_.Keep({"1", "2", "4"});
   stage_.Put();
-  const Proof shortest = stage_.HeadProof({"1", "2"}, trusted_.kept->head.head.size);
+  const Proof shortest = stage_.HeadProof({"1", "2"}, trusted_.kept_proof->head.head.size);
   EXPECT_TRUE(
       Contains(Check(shortest).status().message(), "keys of slot 3 confirms the keys of slot 4"));
-  const Result<Proven> proven = Check(ProveAfter({"1", "2"}));
+  const Result<VerifiedProof> proven = Check(ProveAfter({"1", "2"}));
   ASSERT_TRUE(proven.ok()) << proven.status().message();
-  EXPECT_EQ(proven->continued->list.nodes, (std::vector<NodeId>{1, 2, 3, 4}));
-  EXPECT_EQ(proven->continued->smallest->slot, 4U);
+  EXPECT_EQ(proven->continuation->kept_list.nodes, (std::vector<NodeId>{1, 2, 3, 4}));
+  EXPECT_EQ(proven->continuation->smallest_list->slot, 4U);
 }
 
 TEST_F(AuditTest, ProofsCarryTheListsAcrossRenewals) {
@@ -57,11 +58,11 @@ TEST_F(AuditTest, ProofsCarryTheListsAcrossRenewals) {
       stage_.Renew();
       stage_.Keep(keys);
       stage_.Put();
-      const Result<Proven> proven = Check(ProveAfter(keys));
+      const Result<VerifiedProof> proven = Check(ProveAfter(keys));
       EXPECT_TRUE(proven.ok()) << proven.status().message();
-      EXPECT_TRUE(
-          Contains(Check(stage_.HeadProof(keys, trusted_.kept->head.head.size)).status().message(),
-                   "lacks the keys"));
+      EXPECT_TRUE(Contains(
+          Check(stage_.HeadProof(keys, trusted_.kept_proof->head.head.size)).status().message(),
+          "lacks the keys"));
     }
   }
 }
@@ -70,7 +71,7 @@ TEST_F(AuditTest, AnAcceptedRecoveryConfirmsNothing) {
   KeepFile({"1", "2"});
   stage_.Recover({"1r", "2r", "3r"});
   const Proof proof = ProveAfter({"1r", "2r"});
-  trusted_.recoveries = ClaimedBy(proof).recoveries;
+  trusted_.recoveries = ClaimedAnchors(proof).recoveries;
   EXPECT_TRUE(CheckProof(proof, trusted_).ok());
   EXPECT_TRUE(Contains(Check(proof).status().message(), "start a new audit"));
 
@@ -89,9 +90,9 @@ TEST_F(AuditTest, ADroppedPathMustBeAcceptedByItsSize) {
   }
   const Proof proof = ProveAfter({"1", "2"}, KeptTiles(2, {}, 599));
   EXPECT_TRUE(Contains(Check(proof).status().message(), "--accept-unlinked 300"));
-  trusted_.unlinked = {300};
-  EXPECT_EQ(Check(proof)->continued->unlinked, std::vector<std::uint64_t>{300});
-  EXPECT_TRUE(Check(ProveAfter({"1", "2"}))->continued->unlinked.empty());
+  trusted_.unlinked_sizes = {300};
+  EXPECT_EQ(Check(proof)->continuation->unlinked_sizes, std::vector<std::uint64_t>{300});
+  EXPECT_TRUE(Check(ProveAfter({"1", "2"}))->continuation->unlinked_sizes.empty());
 }
 
 }  // namespace

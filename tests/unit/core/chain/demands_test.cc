@@ -8,19 +8,20 @@ namespace {
 class DemandsTest : public testing::Test {
  protected:
   /// Returns a part of the prefix "k" whose only entry is its first key. Its head has revision 9.
-  static Proven Entries(const std::string& from, const std::string& next, Revision revision = 9) {
-    Proven part;
+  static VerifiedProof Entries(const std::string& from, const std::string& next,
+                               Revision revision = 9) {
+    VerifiedProof part;
     part.statement = Statement{.question = {.kind = Question::Kind::kEntries,
                                             .from = from,
                                             .to = "l",
                                             .revision = revision},
                                .revision = 9,
                                .entries = {{.key = from}},
-                               .next = next};
+                               .next_key = next};
     return part;
   }
-  static Proven Changes(SpanPosition begin, SpanPosition next, const StatedEvent& event) {
-    Proven part;
+  static VerifiedProof Changes(SpanPosition begin, SpanPosition next, const StatementEvent& event) {
+    VerifiedProof part;
     part.statement =
         Statement{.question = {.kind = Question::Kind::kChanges, .revision = 9, .begin = begin},
                   .revision = 9,
@@ -29,10 +30,11 @@ class DemandsTest : public testing::Test {
     return part;
   }
   /// Returns "+" for each group that holds, and the message of each other one.
-  static std::string Verdicts(const std::vector<Proven>& proofs, const Demands& demands = {}) {
-    std::vector<const Proven*> all;
+  static std::string Verdicts(const std::vector<VerifiedProof>& proofs,
+                              const Demands& demands = {}) {
+    std::vector<const VerifiedProof*> all;
     all.reserve(proofs.size());
-    for (const Proven& proven : proofs) {
+    for (const VerifiedProof& proven : proofs) {
       all.push_back(&proven);
     }
     std::string text;
@@ -43,9 +45,9 @@ class DemandsTest : public testing::Test {
     return text;
   }
 
-  const Proven first_ = Entries("k", "k3");
-  const Proven middle_ = Entries("k3", "k6");
-  const Proven last_ = Entries("k6", "");
+  const VerifiedProof first_ = Entries("k", "k3");
+  const VerifiedProof middle_ = Entries("k3", "k6");
+  const VerifiedProof last_ = Entries("k6", "");
 };
 
 TEST_F(DemandsTest, ThePartsOfARangeGetOneVerdict) {
@@ -58,7 +60,7 @@ TEST_F(DemandsTest, ThePartsOfARangeGetOneVerdict) {
 }
 
 TEST_F(DemandsTest, UnrelatedProofsAreJudgedOneByOne) {
-  EXPECT_EQ(Verdicts({Entries("k", ""), Entries("k", "", 8), first_, Proven()}), "++++");
+  EXPECT_EQ(Verdicts({Entries("k", ""), Entries("k", "", 8), first_, VerifiedProof()}), "++++");
   EXPECT_EQ(Verdicts({first_, middle_, last_, Entries("k", "k3", 8), Entries("k3", "", 8)}), "++");
 }
 
@@ -77,8 +79,8 @@ TEST_F(DemandsTest, APrefixOrAnAbsentKeyMustBeCovered) {
 TEST_F(DemandsTest, AppendOnlyLooksAtAllPartsFromTheFirstRevision) {
   const Demands append{.append_only = true};
   const std::string advice = "\nto accept a known change, add --accept-change REVISION:KEY";
-  const Proven start = Changes({1, 0}, {5, 1}, {false, "a", 5});
-  const Proven rest = Changes({5, 1}, {}, {false, "b", 6});
+  const VerifiedProof start = Changes({1, 0}, {5, 1}, {false, "a", 5});
+  const VerifiedProof rest = Changes({5, 1}, {}, {false, "b", 6});
   EXPECT_EQ(Verdicts({rest, start}, append), "+");
   EXPECT_EQ(Verdicts({start, Changes({5, 1}, {}, {false, "a", 6})}, append),
             "the key \"a\" was overwritten at revision 6" + advice);

@@ -25,7 +25,7 @@ TEST(Ed25519Test, SignsAsInRfc8032) {  // section 7.1, test 1
   const auto signature = FromHex<64>(
       "e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e065224901555"
       "fb8821590a33bacc61e39701cf9b46bd25bf5f0595bbe24655141438e7a100b");
-  EXPECT_EQ(PublicHalf(seed), key);
+  EXPECT_EQ(DerivePublicKey(seed), key);
   EXPECT_EQ(Sign(seed, ""), signature);
   EXPECT_TRUE(IsSignedBy(key, "", ViewOf(signature)));
 }
@@ -34,14 +34,14 @@ TEST(Ed25519Test, AnotherMessageKeyOrSignatureIsRefused) {
   const SignerSeed seed = SeedOf("a");
   const Signature signature = Sign(seed, "message");
   const std::string_view bytes = ViewOf(signature);
-  EXPECT_TRUE(IsSignedBy(PublicHalf(seed), "message", bytes));
-  EXPECT_FALSE(IsSignedBy(PublicHalf(seed), "massage", bytes));
-  EXPECT_FALSE(IsSignedBy(PublicHalf(SeedOf("b")), "message", bytes));
-  EXPECT_FALSE(IsSignedBy(PublicHalf(seed), "message", bytes.substr(1)));
+  EXPECT_TRUE(IsSignedBy(DerivePublicKey(seed), "message", bytes));
+  EXPECT_FALSE(IsSignedBy(DerivePublicKey(seed), "massage", bytes));
+  EXPECT_FALSE(IsSignedBy(DerivePublicKey(SeedOf("b")), "message", bytes));
+  EXPECT_FALSE(IsSignedBy(DerivePublicKey(seed), "message", bytes.substr(1)));
   for (std::size_t i = 0; i < signature.size(); ++i) {
     Signature changed = signature;
     changed[i] ^= 1;
-    EXPECT_FALSE(IsSignedBy(PublicHalf(seed), "message", ViewOf(changed))) << i;
+    EXPECT_FALSE(IsSignedBy(DerivePublicKey(seed), "message", ViewOf(changed))) << i;
   }
 }
 

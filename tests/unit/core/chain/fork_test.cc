@@ -16,7 +16,7 @@ struct Heads {
     return ProveHead(stage.archive(), stage.At(size - 1), older, stage.HeadOf(size, {1, 4, 5}))
         .value();
   }
-  [[nodiscard]] Proven Open(const Proof& proof) const {
+  [[nodiscard]] VerifiedProof Open(const Proof& proof) const {
     return CheckProof(proof, honest.trusted()).value();
   }
 };
@@ -28,28 +28,31 @@ const Heads& Both() {
 
 TEST(ForkTest, AHistoryThatGoesOnIsNoFork) {
   const Heads& heads = Both();
-  const Proven older = heads.Open(Heads::HeadFile(heads.honest, 30, 0));
-  EXPECT_EQ(Compare(older, older), Kinship::kSame);
-  EXPECT_EQ(Compare(older, heads.Open(Heads::HeadFile(heads.honest, 38, 30))), Kinship::kContinues);
-  EXPECT_EQ(Compare(older, heads.Open(Heads::HeadFile(heads.honest, 38, 29))), Kinship::kUnknown);
+  const VerifiedProof older = heads.Open(Heads::HeadFile(heads.honest, 30, 0));
+  EXPECT_EQ(CompareHeads(older, older), HeadRelation::kSame);
+  EXPECT_EQ(CompareHeads(older, heads.Open(Heads::HeadFile(heads.honest, 38, 30))),
+            HeadRelation::kExtends);
+  EXPECT_EQ(CompareHeads(older, heads.Open(Heads::HeadFile(heads.honest, 38, 29))),
+            HeadRelation::kUnknown);
 }
 
 TEST(ForkTest, ARewrittenHistoryIsShownByAnyOlderOrEqualHead) {
   const Heads& heads = Both();
   ASSERT_EQ(heads.honest.trusted().cluster_key, heads.rewritten.trusted().cluster_key);
-  const Proven older = heads.Open(Heads::HeadFile(heads.honest, 30, 0));
-  const Proven same = heads.Open(Heads::HeadFile(heads.rewritten, 30, 0));
-  const Proven newer = heads.Open(Heads::HeadFile(heads.rewritten, 38, 30));
-  EXPECT_EQ(Compare(older, same), Kinship::kForked);
-  EXPECT_EQ(Compare(older, newer), Kinship::kForked);
-  EXPECT_EQ(SignersOfBoth(older, newer), (std::vector<NodeId>{1, 4, 5}));
+  const VerifiedProof older = heads.Open(Heads::HeadFile(heads.honest, 30, 0));
+  const VerifiedProof same = heads.Open(Heads::HeadFile(heads.rewritten, 30, 0));
+  const VerifiedProof newer = heads.Open(Heads::HeadFile(heads.rewritten, 38, 30));
+  EXPECT_EQ(CompareHeads(older, same), HeadRelation::kForked);
+  EXPECT_EQ(CompareHeads(older, newer), HeadRelation::kForked);
+  EXPECT_EQ(CommonSigners(older, newer), (std::vector<NodeId>{1, 4, 5}));
 }
 
 TEST(ForkTest, EvidenceIsReadAsItWasWritten) {
   const Heads& heads = Both();
-  const Fork fork{Heads::HeadFile(heads.honest, 30, 0), Heads::HeadFile(heads.rewritten, 38, 30)};
+  const ForkEvidence fork{Heads::HeadFile(heads.honest, 30, 0),
+                          Heads::HeadFile(heads.rewritten, 38, 30)};
   const std::string file = FormatFork(fork);
-  const Result<Fork> read = ParseFork(file);
+  const Result<ForkEvidence> read = ParseFork(file);
   ASSERT_TRUE(read.ok()) << read.status().message();
   EXPECT_EQ(read->older, fork.older);
   EXPECT_EQ(read->newer, fork.newer);

@@ -23,7 +23,7 @@ struct History {
     roots.push_back(tree.Root());
   }
 
-  [[nodiscard]] ReadLevel Read() const {
+  [[nodiscard]] LevelReader Read() const {
     return [this](std::size_t level, std::uint64_t first, std::size_t count) {
       if (level >= levels.size() || first + count > levels[level].size()) {
         return std::vector<Hash>{};

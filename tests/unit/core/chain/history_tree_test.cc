@@ -30,33 +30,35 @@ TEST(HistoryTreeTest, ItsRootIsThatOfTheHashesOfAllBlocks) {
   std::vector<Hash> leaves;
   for (std::size_t size = 0; size < 600; ++size) {
     EXPECT_EQ(Long().roots[size], MerkleRoot(leaves)) << size;
-    leaves.push_back(LeafOf(ViewOf(BlockHash(size).bytes)));
+    leaves.push_back(HashLeaf(ViewOf(BlockHash(size).bytes)));
   }
 }
 
 TEST(HistoryTreeTest, ALevelGetsAnEntryForEvery256OfTheLevelBelow) {
   ASSERT_EQ(Long().levels.size(), 3U);
   for (std::size_t level = 0; level < 3; ++level) {
-    EXPECT_EQ(Long().levels[level].size(), EntriesOf(level, kBlocks)) << level;
+    EXPECT_EQ(Long().levels[level].size(), LevelSize(level, kBlocks)) << level;
   }
   EXPECT_EQ(Long().levels[2][0], Long().roots[65'536]);
 }
 
 TEST(HistoryTreeTest, ProofsOfEverySizeComeFromTheLevels) {
   const History& history = Long();
-  const SubtreeRoot root_of = FromLevels(history.Read());
+  const SubtreeRootFn root_of = MakeSubtreeRootFn(history.Read());
   for (const std::uint64_t size : {1, 2, 255, 256, 257, 511, 65'535, 65'536, 65'537, 65'999}) {
     for (const std::uint64_t slot : {0, 1, 255, 256, 300, 65'535, 65'536, 65'998}) {
       if (slot >= size) {
         continue;
       }
-      const Hash leaf = LeafOf(ViewOf(BlockHash(slot).bytes));
+      const Hash leaf = HashLeaf(ViewOf(BlockHash(slot).bytes));
       const auto path = InclusionPath(slot, size, root_of);
       ASSERT_TRUE(path);
-      EXPECT_EQ(RootAbove(slot, size, leaf, *path), history.roots[size]) << slot << " " << size;
+      EXPECT_EQ(RootFromInclusionPath(slot, size, leaf, *path), history.roots[size])
+          << slot << " " << size;
       const auto way = ConsistencyPath(slot + 1, size, root_of);
       ASSERT_TRUE(way);
-      EXPECT_TRUE(Continues(slot + 1, history.roots[slot + 1], size, history.roots[size], *way))
+      EXPECT_TRUE(
+          VerifyConsistency(slot + 1, history.roots[slot + 1], size, history.roots[size], *way))
           << slot << " " << size;
     }
   }
@@ -64,7 +66,7 @@ TEST(HistoryTreeTest, ProofsOfEverySizeComeFromTheLevels) {
 
 TEST(HistoryTreeTest, ResumesAtEverySizeFromTheLevels) {
   for (const std::uint64_t size : {0, 1, 255, 256, 257, 1000, 65'535, 65'536, 65'900}) {
-    std::optional<HistoryTree> tree = HistoryTree::Resume(size, Long().Read());
+    std::optional<HistoryTree> tree = HistoryTree::Load(size, Long().Read());
     ASSERT_TRUE(tree);
     EXPECT_EQ(tree->size(), size);
     EXPECT_EQ(tree->Root(), Long().roots[size]) << size;
@@ -74,7 +76,7 @@ TEST(HistoryTreeTest, ResumesAtEverySizeFromTheLevels) {
 }
 
 TEST(HistoryTreeTest, DoesNotResumeWhereHashesAreMissing) {
-  EXPECT_FALSE(HistoryTree::Resume(kBlocks + 1, Long().Read()));
+  EXPECT_FALSE(HistoryTree::Load(kBlocks + 1, Long().Read()));
 }
 
 }  // namespace

@@ -16,18 +16,18 @@ TEST(KeptTilesTest, NothingIsDroppedBeforeTheGateOrWithoutABase) {
     for (const Slot slot : {0, 255, 256, 900, 1023, 1024, 1'000'000}) {
       EXPECT_TRUE(kept.Covers(slot)) << slot;
     }
-    EXPECT_EQ(kept.GapsOf(0), TileGaps());
+    EXPECT_EQ(kept.Gaps(0), TileGaps());
   }
 }
 
 TEST(KeptTilesTest, EachLevelKeepsTheTilesOverTheSameBlocks) {
   const KeptTiles kept(300, {2, 1024, 1280, 1281, 200'000}, 400'000);
-  EXPECT_EQ(kept.GapsOf(0), (TileGaps{{2, 4}, {6, 781}, {782, 1562}}));
-  EXPECT_EQ(kept.GapsOf(1), (TileGaps{{1, 3}, {4, 6}}));
-  EXPECT_EQ(kept.GapsOf(2), TileGaps());
-  EXPECT_EQ(kept.GapsOf(7), TileGaps());
-  EXPECT_EQ(kept.Next(0, 6), 781U);
-  EXPECT_EQ(kept.Next(0, 5000), 5000U);
+  EXPECT_EQ(kept.Gaps(0), (TileGaps{{2, 4}, {6, 781}, {782, 1562}}));
+  EXPECT_EQ(kept.Gaps(1), (TileGaps{{1, 3}, {4, 6}}));
+  EXPECT_EQ(kept.Gaps(2), TileGaps());
+  EXPECT_EQ(kept.Gaps(7), TileGaps());
+  EXPECT_EQ(kept.NextKept(0, 6), 781U);
+  EXPECT_EQ(kept.NextKept(0, 5000), 5000U);
   EXPECT_TRUE(kept.Covers(511) && kept.Covers(1535) && kept.Covers(1562 * 256));
   EXPECT_FALSE(kept.Covers(512) || kept.Covers(1536) || kept.Covers(1562 * 256 - 1));
 }
@@ -41,13 +41,13 @@ TEST(KeptTilesTest, ProofsBetweenCoveredBlocksReadNoOtherTile) {
         continue;
       }
       const KeptTiles kept(0, {slot}, newest);
-      const ReadLevel read = [&](std::size_t level, std::uint64_t first, std::size_t count) {
+      const LevelReader read = [&](std::size_t level, std::uint64_t first, std::size_t count) {
         return std::vector<Hash>(kept.Has(level, first / 256) ? count : 0);
       };
-      const SubtreeRoot roots = FromLevels(read);
+      const SubtreeRootFn roots = MakeSubtreeRootFn(read);
       EXPECT_TRUE(InclusionPath(slot, newest + 1, roots) && roots(0, slot + 1) &&
                   ConsistencyPath(slot + 1, newest + 1, roots) &&
-                  HistoryTree::Resume(newest + 1, read))
+                  HistoryTree::Load(newest + 1, read))
           << slot << " " << newest;
     }
   }

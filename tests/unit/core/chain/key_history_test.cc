@@ -17,7 +17,7 @@ TEST(KeyHistoryTest, OnlyValidLinesOfKeysInTheChainRemain) {
     keys.Add(stage.origin(), list);
   }
   Note note = ParseNote(stage.SignedBy({"1", "3"})).value();
-  note.signatures.push_back(LogLineOf(ParseHead(note.text).value(), SeedOf("2")));
+  note.signatures.push_back(MakeLogSignatureLine(ParseHead(note.text).value(), SeedOf("2")));
   const std::string intact = FormatNote(note);
   EXPECT_EQ(keys.Check(intact)->note, intact);
   EXPECT_TRUE(keys.Check(intact)->IsSignedByAnyOf(lists));

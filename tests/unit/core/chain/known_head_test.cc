@@ -12,11 +12,11 @@ namespace {
 class KnownHeadTest : public testing::Test {
  protected:
   /// Both proofs must hold by themselves.
-  static Result<Proven> Check(const Proof& known, const Proof& proof) {
-    Proven proven = CheckProof(proof, ClaimedBy(proof)).value();
+  static Result<VerifiedProof> Check(const Proof& known, const Proof& proof) {
+    VerifiedProof proven = CheckProof(proof, ClaimedAnchors(proof)).value();
     const Status status =
-        CheckAgainstKnownHead(CheckProof(known, ClaimedBy(known)).value(), proof, &proven);
-    return status.ok() ? Result<Proven>(proven) : status;
+        CheckAgainstKnownHead(CheckProof(known, ClaimedAnchors(known)).value(), proof, &proven);
+    return status.ok() ? Result<VerifiedProof>(proven) : status;
   }
   static bool IsForged(const Proof& known, const Proof& proof) {
     return Contains(Check(known, proof).status().message(), "forged with retired keys");
@@ -34,8 +34,8 @@ TEST_F(KnownHeadTest, RetiredKeysProveOnlyHeadsOfTheirOwnTime) {
   const Proof early = stage_.HeadProof({"1", "2"});
   stage_.ReplaceAll();
   const Proof known = stage_.HeadProof({"4", "5"});
-  EXPECT_EQ(Check(known, early)->retired, 3U);
-  EXPECT_EQ(Check(early, known)->retired, 0U);
+  EXPECT_EQ(Check(known, early)->retired_at, 3U);
+  EXPECT_EQ(Check(early, known)->retired_at, 0U);
   EXPECT_TRUE(IsForged(known, WithoutLaterLists({"1", "2"})));
   stage_.Put();
   EXPECT_TRUE(IsForged(known, WithoutLaterLists({"1", "2"})));
@@ -72,8 +72,8 @@ TEST_F(KnownHeadTest, ListsThatARenewalLeavesOutAreNotTakenForInvented) {
   const Proof before = stage_.HeadProof({"4", "5"});
   stage_.Renew();
   const Proof after = stage_.HeadProof({"4", "5"});
-  EXPECT_EQ(Check(after, before)->retired, 0U);
-  EXPECT_EQ(Check(before, after)->abandoned, 0U);
+  EXPECT_EQ(Check(after, before)->retired_at, 0U);
+  EXPECT_EQ(Check(before, after)->abandoned_at, 0U);
 }
 
 }  // namespace

@@ -42,14 +42,14 @@ TEST(MerklePathTest, EveryLeafOfEveryTreeHasAPathToItsRoot) {
     const std::vector<Hash> leaves = Leaves(size);
     const Hash root = MerkleRoot(leaves);
     for (std::size_t i = 0; i < size; ++i) {
-      const MerklePath path = PathAmong(leaves, i);
-      EXPECT_EQ(RootAbove(i, size, leaves[i], path), root) << i << " of " << size;
-      EXPECT_NE(RootAbove(i ^ 1, size, leaves[i], path), root) << i << " of " << size;
+      const MerklePath path = InclusionPathFromLeaves(leaves, i);
+      EXPECT_EQ(RootFromInclusionPath(i, size, leaves[i], path), root) << i << " of " << size;
+      EXPECT_NE(RootFromInclusionPath(i ^ 1, size, leaves[i], path), root) << i << " of " << size;
       for (const MerklePath& damaged : Damaged(path)) {
-        EXPECT_NE(RootAbove(i, size, leaves[i], damaged), root) << i << " of " << size;
+        EXPECT_NE(RootFromInclusionPath(i, size, leaves[i], damaged), root) << i << " of " << size;
       }
     }
-    EXPECT_EQ(RootAbove(size, size, leaves[0], {}), std::nullopt);
+    EXPECT_EQ(RootFromInclusionPath(size, size, leaves[0], {}), std::nullopt);
   }
 }
 
@@ -84,8 +84,9 @@ TEST(MerklePathTest, JudgesAsOtherProgramsDo) {
       given.push_back(hashes.at(place));
     }
     const std::span<const Hash> path = std::span<const Hash>(given).subspan(2);
-    const bool right = kind == "inclusion" ? RootAbove(first, second, given[0], path) == given[1]
-                                           : Continues(first, given[0], second, given[1], path);
+    const bool right = kind == "inclusion"
+                           ? RootFromInclusionPath(first, second, given[0], path) == given[1]
+                           : VerifyConsistency(first, given[0], second, given[1], path);
     EXPECT_EQ(right, verdict == "right") << line;
     ++judged;
   }
@@ -94,9 +95,9 @@ TEST(MerklePathTest, JudgesAsOtherProgramsDo) {
 
 TEST(MerklePathTest, ANodeIsNoLeaf) {
   const std::vector<Hash> leaves = Leaves(4);
-  const MerklePath path = PathAmong(leaves, 0);
+  const MerklePath path = InclusionPathFromLeaves(leaves, 0);
   const MerklePath above(path.begin() + 1, path.end());
-  EXPECT_EQ(RootAbove(0, 4, NodeOver(leaves[0], leaves[1]), above), std::nullopt);
+  EXPECT_EQ(RootFromInclusionPath(0, 4, HashChildren(leaves[0], leaves[1]), above), std::nullopt);
 }
 
 TEST(MerklePathTest, EveryTreeContinuesAllSmallerOnes) {
@@ -105,11 +106,14 @@ TEST(MerklePathTest, EveryTreeContinuesAllSmallerOnes) {
     for (std::size_t old_size = 1; old_size <= size; ++old_size) {
       const Hash old_root = *RootOfFirst(0, old_size);
       const MerklePath path = *ConsistencyPath(old_size, size, RootOfFirst);
-      EXPECT_TRUE(Continues(old_size, old_root, size, root, path)) << old_size << " to " << size;
-      EXPECT_FALSE(Continues(old_size, Hash{}, size, root, path)) << old_size << " to " << size;
-      EXPECT_FALSE(Continues(old_size, old_root, size, Hash{}, path)) << old_size << " to " << size;
+      EXPECT_TRUE(VerifyConsistency(old_size, old_root, size, root, path))
+          << old_size << " to " << size;
+      EXPECT_FALSE(VerifyConsistency(old_size, Hash{}, size, root, path))
+          << old_size << " to " << size;
+      EXPECT_FALSE(VerifyConsistency(old_size, old_root, size, Hash{}, path))
+          << old_size << " to " << size;
       for (const MerklePath& damaged : Damaged(path)) {
-        EXPECT_FALSE(Continues(old_size, old_root, size, root, damaged))
+        EXPECT_FALSE(VerifyConsistency(old_size, old_root, size, root, damaged))
             << old_size << " to " << size;
       }
     }
@@ -118,12 +122,12 @@ TEST(MerklePathTest, EveryTreeContinuesAllSmallerOnes) {
 
 TEST(MerklePathTest, NothingContinuesAnEmptyOrALargerTree) {
   const Hash root = *RootOfFirst(0, 5);
-  EXPECT_FALSE(Continues(0, MerkleRoot({}), 5, root, {}));
-  EXPECT_FALSE(Continues(6, root, 5, root, {}));
+  EXPECT_FALSE(VerifyConsistency(0, MerkleRoot({}), 5, root, {}));
+  EXPECT_FALSE(VerifyConsistency(6, root, 5, root, {}));
 }
 
 TEST(MerklePathTest, ThereIsNoPathIfAHashCannotBeRead) {
-  const SubtreeRoot unreadable = [](std::uint64_t, std::uint64_t) { return std::nullopt; };
+  const SubtreeRootFn unreadable = [](std::uint64_t, std::uint64_t) { return std::nullopt; };
   EXPECT_EQ(InclusionPath(2, 5, unreadable), std::nullopt);
   EXPECT_EQ(ConsistencyPath(2, 5, unreadable), std::nullopt);
 }

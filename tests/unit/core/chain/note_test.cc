@@ -18,7 +18,7 @@ constexpr std::string_view kNote =
 TEST(NoteTest, ReadsWhatOtherProgramsSign) {
   const std::optional<Verifier> signer = ParseVerifier(kSigner);
   ASSERT_TRUE(signer);
-  EXPECT_EQ(signer->Text(), kSigner);
+  EXPECT_EQ(signer->Format(), kSigner);
   const Result<Note> note = ParseNote(kNote);
   ASSERT_TRUE(note.ok()) << note.status().message();
   ASSERT_EQ(note->signatures.size(), 1U);

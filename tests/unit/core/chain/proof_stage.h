@@ -28,7 +28,7 @@ class ProofStage {
     Append({{7, 1, 1, 0, Op::kPut, "genesis", "stands for the first block"}});
     Append({{7, 2, 1, 0, Op::kPut, "form", "stands for the second"}});
     Identify({{1, "1"}, {2, "2"}, {3, "3"}, {4, "4"}, {5, "5"}});
-    origin_ = OriginOf(blocks_.back()->hash);
+    origin_ = MakeOrigin(blocks_.back()->hash);
     for (Slot slot = kFirst + 1; slot < 100; ++slot) {
       if (const auto change = kChanges.find(slot); change != kChanges.end()) {
         const std::map<NodeId, std::string> before = names_;
@@ -49,14 +49,14 @@ class ProofStage {
         Append(std::move(requests));
       }
     }
-    archive_.history = FromLevels(history_.Read());
+    archive_.history = MakeSubtreeRootFn(history_.Read());
   }
 
-  [[nodiscard]] const Archive& archive() const { return archive_; }
+  [[nodiscard]] const ProofSource& archive() const { return archive_; }
   [[nodiscard]] const Block& At(Slot slot) const { return *blocks_[slot]; }
   [[nodiscard]] const Hash& RootAt(std::uint64_t size) const { return history_.roots[size]; }
-  [[nodiscard]] Trusted trusted() const { return {origin_, {}}; }
-  [[nodiscard]] Trusted WithRecovery() const {
+  [[nodiscard]] TrustAnchors trusted() const { return {origin_, {}}; }
+  [[nodiscard]] TrustAnchors WithRecovery() const {
     return {origin_, {{kRecovery, blocks_[kRecovery]->hash}}};
   }
 
@@ -89,9 +89,9 @@ class ProofStage {
   [[nodiscard]] Proof ReceiptWithOutcome() const {
     const Statement outcome{.question = {.slot = 25},
                             .revision = 9,
-                            .changes = {{StatedChange::Kind::kDeletes, "a", {}, "f", 70},
-                                        {StatedChange::Kind::kPut, "key 0", Sha256("value")},
-                                        {StatedChange::Kind::kDelete, "x"}}};
+                            .changes = {{StatementChange::Kind::kDeletes, "a", {}, "f", 70},
+                                        {StatementChange::Kind::kPut, "key 0", Sha256("value")},
+                                        {StatementChange::Kind::kDelete, "x"}}};
     return WithSigned(ProveRequest(archive_, At(25), 0, true, HeadOf(30, {1, 4, 5})).value(),
                       outcome, {1, 2, 3});
   }
@@ -139,12 +139,12 @@ class ProofStage {
   void Identify(const std::map<NodeId, std::string>& changed) {
     Signers signers;
     for (const auto& [node, name] : changed) {
-      signers[node] = {blocks_.size() * 10 + node, PublicHalf(SeedOf(name))};
+      signers[node] = {blocks_.size() * 10 + node, DerivePublicKey(SeedOf(name))};
       names_[node] = name;
     }
-    const Slot previous = archive_.changes.empty() ? 0 : archive_.changes.back()->slot();
+    const Slot previous = archive_.key_changes.empty() ? 0 : archive_.key_changes.back()->slot();
     Append({MakeIdentifyRequest(previous, signers)});
-    archive_.changes.push_back(blocks_.back());
+    archive_.key_changes.push_back(blocks_.back());
   }
 
   [[nodiscard]] std::string Note(std::uint64_t size,
@@ -153,15 +153,15 @@ class ProofStage {
     chain::Note note{FormatHead(head), {}};
     for (const auto& [node, name] : names) {
       const SignerSeed seed = SeedOf(name);
-      note.signatures.push_back(
-          LineOf(VerifierOf(origin_, node, PublicHalf(seed)), Cosign(head, seed, 100 + node)));
+      note.signatures.push_back(MakeCosignatureLine(
+          MakeVerifier(origin_, node, DerivePublicKey(seed)), Cosign(head, seed, 100 + node)));
     }
     return FormatNote(note);
   }
 
   std::vector<BlockPtr> blocks_;
   History history_;
-  Archive archive_;
+  ProofSource archive_;
   std::string origin_;
   std::map<NodeId, std::string> names_;
 };

@@ -20,7 +20,8 @@ Proof Receipt(Slot slot, std::uint32_t index, const std::string& head, bool show
 }
 
 /// The verdict of a person who gets the file.
-Result<Proven> Judge(const std::string& file, const Trusted& trusted = Stage().trusted()) {
+Result<VerifiedProof> Judge(const std::string& file,
+                            const TrustAnchors& trusted = Stage().trusted()) {
   const Result<Proof> proof = ParseProof(file);
   return proof.ok() ? CheckProof(proof.value(), trusted) : proof.status();
 }
@@ -29,7 +30,7 @@ TEST(ProofTest, EveryRequestOfEveryBlockIsProven) {
   const std::string head = Stage().HeadOf(40, {1, 4, 5});
   for (Slot slot = 0; slot < 40; slot += 3) {
     for (std::uint32_t i = 0; i < Stage().At(slot).requests.size(); ++i) {
-      const Result<Proven> proven = Judge(FormatProof(Receipt(slot, i, head)));
+      const Result<VerifiedProof> proven = Judge(FormatProof(Receipt(slot, i, head)));
       ASSERT_TRUE(proven.ok()) << proven.status().message();
       EXPECT_EQ(proven->request->request, Stage().At(slot).requests[i]);
       EXPECT_EQ(proven->hash, Stage().At(slot).hash);
@@ -40,7 +41,7 @@ TEST(ProofTest, EveryRequestOfEveryBlockIsProven) {
 
 TEST(ProofTest, AHiddenValueIsKnownByItsDigestOnly) {
   const std::string file = FormatProof(Receipt(20, 3, Stage().HeadOf(40, {1, 4, 5}), false));
-  const Result<Proven> proven = Judge(file);
+  const Result<VerifiedProof> proven = Judge(file);
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_FALSE(proven->request->shown);
   EXPECT_EQ(proven->request->request.value, "");
@@ -52,7 +53,7 @@ TEST(ProofTest, ATransactionIsProvenWithAndWithoutItsValues) {
   for (const bool shown : {true, false}) {
     const Proof receipt =
         Receipt(ProofStage::kTransaction, 0, Stage().HeadOf(40, {1, 4, 5}), shown);
-    const Result<Proven> proven = Judge(FormatProof(receipt));
+    const Result<VerifiedProof> proven = Judge(FormatProof(receipt));
     ASSERT_TRUE(proven.ok()) << proven.status().message();
     EXPECT_EQ(proven->request->request.op, Op::kTxn);
     EXPECT_EQ(proven->request->request.value.empty(), !shown);
@@ -62,9 +63,9 @@ TEST(ProofTest, ATransactionIsProvenWithAndWithoutItsValues) {
 TEST(ProofTest, KeysMayChangeUntilNoFirstOneIsLeft) {
   const Proof receipt = Receipt(20, 3, Stage().HeadOf(80, {1, 2, 3}));
   EXPECT_EQ(receipt.legs.size(), 2U);
-  const Result<Proven> proven = Judge(FormatProof(receipt));
+  const Result<VerifiedProof> proven = Judge(FormatProof(receipt));
   ASSERT_TRUE(proven.ok()) << proven.status().message();
-  EXPECT_EQ(proven->signers.at(3).key, PublicHalf(SeedOf("3b")));
+  EXPECT_EQ(proven->signers.at(3).key, DerivePublicKey(SeedOf("3b")));
 }
 
 TEST(ProofTest, AnOperatorsRecoveryIsTakenOnlyIfItIsNamed) {
@@ -78,19 +79,20 @@ TEST(ProofTest, AnOperatorsRecoveryIsTakenOnlyIfItIsNamed) {
 
 TEST(ProofTest, AHeadOfTheSizeOfAKeptOneTakesItsSignatures) {
   // Of the keys before slot 40, only those of nodes 1 and 2 sign this one.
-  const Result<Proven> proven = Judge(FormatProof(Receipt(20, 3, Stage().HeadOf(41, {1, 2, 3}))));
+  const Result<VerifiedProof> proven =
+      Judge(FormatProof(Receipt(20, 3, Stage().HeadOf(41, {1, 2, 3}))));
   EXPECT_TRUE(proven.ok()) << proven.status().message();
 }
 
 TEST(ProofTest, ARecoveryPassesOverListsThatNobodyVouchedFor) {
   for (const std::size_t kept : {0U, 1U}) {
-    Archive archive = Stage().archive();
+    ProofSource archive = Stage().archive();
     archive.heads.resize(kept);
     const Result<Proof> proof =
         ProveRequest(archive, Stage().At(20), 3, true, Stage().HeadOf(100, {1, 2, 3}));
     ASSERT_TRUE(proof.ok()) << proof.status().message();
     EXPECT_EQ(proof->legs.size(), kept + 1);
-    EXPECT_EQ(ClaimedBy(proof.value()).recoveries, Stage().WithRecovery().recoveries);
+    EXPECT_EQ(ClaimedAnchors(proof.value()).recoveries, Stage().WithRecovery().recoveries);
     EXPECT_TRUE(CheckProof(proof.value(), Stage().WithRecovery()).ok());
     const std::string why = CheckProof(proof.value(), Stage().trusted()).status().message();
     EXPECT_NE(why.find("add --accept-recovery 90:"), std::string::npos) << why;
@@ -106,11 +108,11 @@ TEST(ProofTest, OnlyAListOfAllMembersPassesOverOthers) {
 
 TEST(ProofTest, AFileHoldsAgainstWhatItClaimsItself) {
   const Proof late = Receipt(20, 3, Stage().HeadOf(80, {1, 2, 3}));
-  EXPECT_EQ(ClaimedBy(late).cluster_key, Stage().trusted().cluster_key);
-  EXPECT_TRUE(CheckProof(late, ClaimedBy(late)).ok());
+  EXPECT_EQ(ClaimedAnchors(late).cluster_key, Stage().trusted().cluster_key);
+  EXPECT_TRUE(CheckProof(late, ClaimedAnchors(late)).ok());
   const Proof recovered = Receipt(20, 3, Stage().HeadOf(100, {1, 2, 3}));
-  EXPECT_TRUE(CheckProof(recovered, ClaimedBy(recovered)).ok());
-  EXPECT_EQ(ClaimedBy(Proof{}).cluster_key, "");
+  EXPECT_TRUE(CheckProof(recovered, ClaimedAnchors(recovered)).ok());
+  EXPECT_EQ(ClaimedAnchors(Proof{}).cluster_key, "");
 }
 
 TEST(ProofTest, AHeadShowsTheRootThatItHadWhenItWasSmaller) {
@@ -126,30 +128,30 @@ TEST(ProofTest, AHeadShowsTheRootThatItHadWhenItWasSmaller) {
 
 TEST(ProofTest, AReceiptCanBeRenewedUnderANewerHead) {
   const Proof old = Receipt(20, 3, Stage().HeadOf(40, {1, 4, 5}));
-  const Result<Proof> renewed = Refresh(Stage().archive(), old, Stage().HeadOf(80, {1, 2, 3}));
+  const Result<Proof> renewed = RefreshProof(Stage().archive(), old, Stage().HeadOf(80, {1, 2, 3}));
   ASSERT_TRUE(renewed.ok()) << renewed.status().message();
-  const Result<Proven> proven = Judge(FormatProof(renewed.value()));
+  const Result<VerifiedProof> proven = Judge(FormatProof(renewed.value()));
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_EQ(proven->head.head.size, 80U);
   EXPECT_EQ(renewed->request, old.request);
 }
 
 TEST(ProofTest, ANodeSaysWhatItCannotProve) {
-  const Archive& archive = Stage().archive();
+  const ProofSource& archive = Stage().archive();
   const std::string head = Stage().HeadOf(40, {1, 4, 5});
   EXPECT_EQ(ProveRequest(archive, Stage().At(20), 99, true, head).status().code(), Code::kUsage);
   EXPECT_EQ(ProveRequest(archive, Stage().At(50), 0, true, head).status().code(), Code::kUsage);
   const std::string few = Stage().HeadOf(40, {1, 4});
   EXPECT_EQ(ProveRequest(archive, Stage().At(20), 0, true, few).status().code(),
             Code::kUnavailable);
-  Archive blind = archive;
+  ProofSource blind = archive;
   blind.history = [](std::uint64_t, std::uint64_t) { return std::nullopt; };
   EXPECT_EQ(ProveRequest(blind, Stage().At(20), 0, true, head).status().code(), Code::kUnavailable);
 }
 
 TEST(ProofTest, AProofOfAnotherClusterIsRefused) {
   const std::string file = FormatProof(Receipt(20, 3, Stage().HeadOf(40, {1, 4, 5})));
-  EXPECT_FALSE(Judge(file, {OriginOf(Stage().At(3).hash), {}}).ok());
+  EXPECT_FALSE(Judge(file, {MakeOrigin(Stage().At(3).hash), {}}).ok());
 }
 
 // The head has exactly a majority, so that no signature can be spared.

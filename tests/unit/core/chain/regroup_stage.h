@@ -24,7 +24,7 @@ class RegroupStage {
     Add(MakeGenesis({"stage", {1, 2, 3}, 100}));
     Put();
     Name(MakeIdentifyRequest(0, Named({"1", "2", "3"})));
-    archive_.history = FromLevels(history_.Read());
+    archive_.history = MakeSubtreeRootFn(history_.Read());
   }
   RegroupStage(const RegroupStage&) = delete;
   RegroupStage& operator=(const RegroupStage&) = delete;
@@ -32,14 +32,14 @@ class RegroupStage {
   static Signers Named(const KeyNames& keys) {
     Signers signers;
     for (const std::string& key : keys) {
-      signers[static_cast<NodeId>(key.front() - '0')] = {7, PublicHalf(SeedOf(key))};
+      signers[static_cast<NodeId>(key.front() - '0')] = {7, DerivePublicKey(SeedOf(key))};
     }
     return signers;
   }
 
   void Put() { Append({7, size(), 1, 0, Op::kPut, "key", "value"}); }
-  void Rekey(const std::string& key) { Name(MakeIdentifyRequest(list_.last, Named({key}))); }
-  void Regroup(const KeyNames& all) { Name(MakeRegroupRequest(list_.last, Named(all))); }
+  void Rekey(const std::string& key) { Name(MakeIdentifyRequest(list_.last_slot, Named({key}))); }
+  void Regroup(const KeyNames& all) { Name(MakeRegroupRequest(list_.last_slot, Named(all))); }
   void Recover(const KeyNames& all) { Name(MakeRecoveryRequest(list_, Named(all))); }
   void Renew() { Name(MakeRenewalRequest(list_)); }
   /// Gives the nodes 1, 2 and 3 new keys in turn, and keeps a head after each. Updates `keys`, which has
@@ -74,8 +74,8 @@ class RegroupStage {
     for (const std::string& key : keys) {
       const Signers one = Named({key});
       const auto& [node, signer] = *one.begin();
-      note.signatures.push_back(
-          LineOf(VerifierOf(origin(), node, signer.key), Cosign(head, SeedOf(key), 100)));
+      note.signatures.push_back(MakeCosignatureLine(MakeVerifier(origin(), node, signer.key),
+                                                    Cosign(head, SeedOf(key), 100)));
     }
     return FormatNote(note);
   }
@@ -86,10 +86,10 @@ class RegroupStage {
 
   [[nodiscard]] Slot size() const { return blocks_.size(); }
   [[nodiscard]] const BlockPtr& At(Slot slot) const { return blocks_.at(slot); }
-  [[nodiscard]] const Archive& archive() const { return archive_; }
+  [[nodiscard]] const ProofSource& archive() const { return archive_; }
   [[nodiscard]] const SignerList& list() const { return list_; }
-  [[nodiscard]] std::string origin() const { return OriginOf(At(2)->hash); }
-  [[nodiscard]] Trusted trusted() const { return {origin(), {}}; }
+  [[nodiscard]] std::string origin() const { return MakeOrigin(At(2)->hash); }
+  [[nodiscard]] TrustAnchors trusted() const { return {origin(), {}}; }
 
  private:
   void Add(BlockPtr block) {
@@ -102,22 +102,22 @@ class RegroupStage {
   void Name(const Request& request) {
     list_ = SignersAfter(list_, size(), request.value).value();
     Append(request);
-    archive_.changes.push_back(blocks_.back());
+    archive_.key_changes.push_back(blocks_.back());
   }
 
   std::vector<BlockPtr> blocks_;
   History history_;
-  Archive archive_;
+  ProofSource archive_;
   SignerList list_;
 };
 
 /// Returns the archive from which releases up to 0.6.0 made proofs for clients of 0.2. Such a proof ends its
 /// steps before the first list of version 3, and must stay verifiable.
-inline Archive BeforeRegrouping(Archive archive) {
-  const auto first = std::ranges::find_if(archive.changes, [](const BlockPtr& block) {
-    return std::ranges::any_of(block->requests, RegroupsSigners);
+inline ProofSource BeforeRegrouping(ProofSource archive) {
+  const auto first = std::ranges::find_if(archive.key_changes, [](const BlockPtr& block) {
+    return std::ranges::any_of(block->requests, IsRegroupRequest);
   });
-  archive.changes.erase(first, archive.changes.end());
+  archive.key_changes.erase(first, archive.key_changes.end());
   return archive;
 }
 

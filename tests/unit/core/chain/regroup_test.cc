@@ -11,13 +11,13 @@ namespace {
 class RegroupTest : public ::testing::Test {
  protected:
   /// Of the put in block 1.
-  Result<Proof> ReceiptBy(const RegroupStage::KeyNames& keys, const Archive& archive) const {
+  Result<Proof> ReceiptBy(const RegroupStage::KeyNames& keys, const ProofSource& archive) const {
     return ProveRequest(archive, *stage_.At(1), 0, true, stage_.SignedBy(keys));
   }
   Proof ReceiptBy(const RegroupStage::KeyNames& keys) const {
     return ParseProof(FormatProof(ReceiptBy(keys, stage_.archive()).value())).value();
   }
-  [[nodiscard]] Trusted Accepting(Slot slot) const {
+  [[nodiscard]] TrustAnchors Accepting(Slot slot) const {
     return {stage_.origin(), {{slot, stage_.At(slot)->hash}}};
   }
 
@@ -27,10 +27,10 @@ class RegroupTest : public ::testing::Test {
 TEST_F(RegroupTest, TheFirstKeyVerifiesAReceiptAfterAllNodesAreReplaced) {
   stage_.ReplaceAll();
   const Proof receipt = ReceiptBy({"1b", "5"});
-  const Result<Proven> proven = CheckProof(receipt, stage_.trusted());
+  const Result<VerifiedProof> proven = CheckProof(receipt, stage_.trusted());
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_EQ(proven->signers, RegroupStage::Named({"1b", "4", "5"}));
-  EXPECT_TRUE(ClaimedBy(receipt).recoveries.empty()) << "a whole list is no recovery";
+  EXPECT_TRUE(ClaimedAnchors(receipt).recoveries.empty()) << "a whole list is no recovery";
 }
 
 TEST_F(RegroupTest, RemovedNodesMakeNoMajority) {
@@ -56,7 +56,7 @@ TEST_F(RegroupTest, AFlaggedRecoveryPassesOverListsAndMustBeNamed) {
   stage_.Rekey("4b");
   stage_.Recover({"5", "6"});
   const Proof receipt = ReceiptBy({"5", "6"});
-  EXPECT_EQ(ClaimedBy(receipt).recoveries, Accepting(5).recoveries);
+  EXPECT_EQ(ClaimedAnchors(receipt).recoveries, Accepting(5).recoveries);
   EXPECT_TRUE(CheckProof(receipt, Accepting(5)).ok());
   const std::string why = CheckProof(receipt, stage_.trusted()).status().message();
   EXPECT_NE(why.find("add --accept-recovery 5:"), std::string::npos) << why;
@@ -93,10 +93,10 @@ TEST_F(RegroupTest, AStoredProofThatEndsItsStepsBeforeTheFirstRegroupingVerifies
   stage_.Regroup({"2", "3b", "4"});
   stage_.Keep({"2", "3b", "4"});
   stage_.Put();
-  const Archive older = BeforeRegrouping(stage_.archive());
+  const ProofSource older = BeforeRegrouping(stage_.archive());
   const Result<Proof> receipt = ReceiptBy({"2", "3b", "4"}, older);
   ASSERT_TRUE(receipt.ok()) << receipt.status().message();
-  const Result<Proven> proven = CheckProof(receipt.value(), stage_.trusted());
+  const Result<VerifiedProof> proven = CheckProof(receipt.value(), stage_.trusted());
   ASSERT_TRUE(proven.ok()) << proven.status().message();
   EXPECT_EQ(proven->signers, RegroupStage::Named({"1", "2", "3b"}));
   EXPECT_EQ(proven->head.head.size, stage_.size());
@@ -120,27 +120,27 @@ TEST(RenewalTest, ProofsStartAtTheLastRenewalAndItsOwnProofAtTheOneBefore) {
       stage.Regroup(keys);
       stage.Keep(keys);
     }
-    Trusted before = stage.trusted();
+    TrustAnchors before = stage.trusted();
     for (int round = 0; round < 3; ++round) {
       stage.RotateKeys(7, &keys);
       const Slot slot = stage.size();
       stage.Renew();
       stage.Keep(keys);
-      const Recovery renewal{slot, stage.At(slot)->hash};
+      const RecoveryId renewal{slot, stage.At(slot)->hash};
       EXPECT_EQ(stage.HeadProof(keys).legs.front().steps.size(), 2U);
       stage.RotateKeys(4, &keys);
 
       const Proof head = stage.HeadProof(keys);
-      const Trusted after{stage.origin(), {renewal}};
-      EXPECT_EQ(RenewalOf(head), renewal);
-      EXPECT_EQ(ClaimedBy(head).recoveries, after.recoveries);
+      const TrustAnchors after{stage.origin(), {renewal}};
+      EXPECT_EQ(FindRenewal(head), renewal);
+      EXPECT_EQ(ClaimedAnchors(head).recoveries, after.recoveries);
       EXPECT_TRUE(CheckProof(head, after).ok());
       const std::string why = CheckProof(head, before).status().message();
       EXPECT_TRUE(why.ends_with("--accept-recovery " + FormatRecovery(renewal))) << why;
 
       const Proof voucher =
           ProveRequest(stage.archive(), *stage.At(slot), 0, true, stage.SignedBy(keys)).value();
-      const Result<Proven> proven = CheckProof(voucher, before);
+      const Result<VerifiedProof> proven = CheckProof(voucher, before);
       ASSERT_TRUE(proven.ok()) << proven.status().message();
       EXPECT_EQ(proven->hash, renewal.second);
       before = after;

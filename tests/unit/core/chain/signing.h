@@ -16,7 +16,7 @@ inline SignerSeed SeedOf(std::string_view name) { return Sha256({"test key", nam
 inline Signers SignersOf(NodeId nodes) {
   Signers signers;
   for (NodeId node = 1; node <= nodes; ++node) {
-    signers[node] = {1000 + node, PublicHalf(SeedOf(std::to_string(node)))};
+    signers[node] = {1000 + node, DerivePublicKey(SeedOf(std::to_string(node)))};
   }
   return signers;
 }

@@ -36,7 +36,7 @@ TEST(StatementTest, AnOutcomeShowsOnlyTheKeysThatItNames) {
 
 TEST(StatementTest, AKeyIsAbsentOnlyWithinThePart) {
   Statement entries = StatementIn(ProofStage().ProofOfEntries("k", "l"));
-  entries.next = "key 5";
+  entries.next_key = "key 5";
   EXPECT_EQ(FindKey(entries, "key 0").value(), Sha256("value"));
   EXPECT_EQ(FindKey(entries, "k").status().code(), Code::kNotFound);
   for (const char* outside : {"j", "key 5", "l"}) {
@@ -54,7 +54,7 @@ TEST(StatementTest, ChangesMustLieWithinTheirRangeAndSpan) {
   wrong[4].next_position = {4};
   wrong[5].events[0].key = "kez";
   wrong[6].events.push_back({true, "key", 4});
-  wrong[7].events.resize(kMaxStatedItems + 1, genuine.events[0]);
+  wrong[7].events.resize(kMaxStatementItems + 1, genuine.events[0]);
   for (std::size_t i = 0; i < wrong.size(); ++i) {
     EXPECT_FALSE(DecodeStatement(EncodeStatement(wrong[i])).ok()) << i;
   }

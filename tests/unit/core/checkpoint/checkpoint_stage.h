@@ -69,7 +69,7 @@ class CheckpointStage {
     const std::string key = "key " + std::to_string(slot % 50);
     switch (slot) {
       case 1:
-        return {MakeFormRequest({{1, 11}, {2, 12}, {3, 13}}), VersionRequest(kSecondVersion)};
+        return {MakeFormRequest({{1, 11}, {2, 12}, {3, 13}}), MakeVersionRequest(kSecondVersion)};
       case 2:
         return {MakeIdentifyRequest(0, {{1, SignerOf(11)}, {2, SignerOf(12)}, {3, SignerOf(13)}})};
       case 3:
@@ -86,7 +86,7 @@ class CheckpointStage {
       case 8:
         return {ask(Op::kCompact, "", api::EncodeCompaction(2))};
       case 9:
-        return {SkipRequest(1000)};
+        return {MakeSkipRequest(1000)};
       default:
         return {slot % 7 == 0
                     ? ask(Op::kDel, key, "")

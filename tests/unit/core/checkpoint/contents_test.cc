@@ -37,13 +37,13 @@ FileReader WithRow(const FileReader& file, std::string_view key, const Row& chan
   };
   EXPECT_TRUE(file.Scan("", "", copy).ok());
   EXPECT_TRUE(writer.Finish().ok());
-  return FileReader::Of(bytes).value();
+  return FileReader::FromString(bytes).value();
 }
 
 // If this fails, the encoding of a row of the table has changed, and nodes of two releases disagree
 // about the digest of the same state. Such a change needs a new cluster version.
 TEST(ContentsTest, AStateWithEveryKindOfRowHasAKnownDigest) {
-  const FileReader file = FileReader::Of(CheckpointStage(300).File()).value();
+  const FileReader file = FileReader::FromString(CheckpointStage(300).File()).value();
   std::set<char> kinds;
   const auto note = [&](const Row& row) {
     kinds.insert(row.key.front());
@@ -65,7 +65,7 @@ TEST(ContentsTest, ABaseAndTheBlocksAboveItGiveTheSameTableAndTheSameNextFile) {
   const std::string last = all.File();
   for (const Slot slot : {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 30, 40}) {
     const CheckpointStage stage(slot, 20'000);
-    const FileReader base = FileReader::Of(stage.File()).value();
+    const FileReader base = FileReader::FromString(stage.File()).value();
     kv::MemoryTable table;
     ASSERT_TRUE(LoadTable(base, &table).ok());
     EXPECT_EQ(RowsButEffects(table), RowsButEffects(stage.table));
@@ -96,7 +96,7 @@ TEST(ContentsTest, FlagsOfRecordsAndTheOlderFormatOfATableChangeNoByte) {
 
 TEST(ContentsTest, KeepsTheFirstBlocksItsOwnAndThoseThatNameSigners) {
   const CheckpointStage stage(20);
-  const FileReader file = FileReader::Of(stage.File()).value();
+  const FileReader file = FileReader::FromString(stage.File()).value();
   const std::vector<BlockPtr> blocks = ReadBlocks(file).value();
   std::vector<Slot> slots;
   for (const BlockPtr& block : blocks) {
@@ -123,7 +123,7 @@ TEST(ContentsTest, KeepsTheHistoryUpToItsSlotThoughTheSourceHasMore) {
     };
     std::string bytes;
     ASSERT_TRUE(Write(source, AppendTo(&bytes)).ok());
-    const FileReader file = FileReader::Of(bytes).value();
+    const FileReader file = FileReader::FromString(bytes).value();
     std::vector<std::vector<Hash>> levels;
     const auto gather = [&](const Tile& tile) {
       levels.resize(tile.level + 1);
@@ -134,9 +134,9 @@ TEST(ContentsTest, KeepsTheHistoryUpToItsSlotThoughTheSourceHasMore) {
     ASSERT_TRUE(ScanTiles(file, gather).ok());
     EXPECT_EQ(levels, stage.history.levels) << slot;
     EXPECT_TRUE(ScanTiles(file, [](const Tile&) { return false; }).ok());
-    EXPECT_EQ(chain::HistoryTree::Resume(slot + 1, LevelsOf(file))->Root(),
+    EXPECT_EQ(chain::HistoryTree::Load(slot + 1, MakeLevelReader(file))->Root(),
               stage.history.tree.Root());
-    EXPECT_TRUE(LevelsOf(file)(0, slot + 1, 1).empty());
+    EXPECT_TRUE(MakeLevelReader(file)(0, slot + 1, 1).empty());
   }
 }
 
@@ -172,7 +172,7 @@ TEST(ContentsTest, RefusesASourceThatDoesNotFit) {
 
 TEST(ContentsTest, ARowThatIsNotWhatItsKeySaysIsDamage) {
   const CheckpointStage stage(300);
-  const FileReader file = FileReader::Of(stage.File()).value();
+  const FileReader file = FileReader::FromString(stage.File()).value();
   const std::string block = "B" + OrderedU64(300);
   const std::string tile = std::string("T\x01") + OrderedU64(0);
   const auto all = [](const Tile&) { return true; };

@@ -18,10 +18,10 @@ class DroppedHashesTest : public testing::Test {
 
   DroppedHashesTest() {
     history_.Append(blocks_.back()->hash);
-    Add({MakeFormRequest({{1, 11}}), VersionRequest(kSecondVersion)});
+    Add({MakeFormRequest({{1, 11}}), MakeVersionRequest(kSecondVersion)});
     Add({MakeIdentifyRequest(0, {{1, {11, {{1, 7, 7}}}}})});
     FillBelow(300);
-    Add({VersionRequest(kThirdVersion)});
+    Add({MakeVersionRequest(kThirdVersion)});
     FillBelow(800);
     Add({MakeIdentifyRequest(2, {{1, {11, {{2, 7, 7}}}}})});
   }
@@ -38,19 +38,21 @@ class DroppedHashesTest : public testing::Test {
     }
   }
   void Retain(bool drop_hashes) {
-    Add({RetainRequest({.kind = RetentionPolicy::Kind::kCompacted, .drop_hashes = drop_hashes})});
+    Add({MakeRetainRequest(
+        {.kind = RetentionPolicy::Kind::kCompacted, .drop_hashes = drop_hashes})});
   }
   /// The file of a node that has all blocks.
   FileReader TakeAt(Slot slot) {
     FillBelow(slot);
-    Add({CheckpointRequest()});
+    Add({MakeCheckpointRequest()});
     std::string bytes;
     const Source source{slot, &table_, [this](Slot at) { return blocks_.at(at); }, history_.Read()};
     EXPECT_TRUE(Write(source, AppendTo(&bytes)).ok());
-    return FileReader::Of(bytes).value();
+    return FileReader::FromString(bytes).value();
   }
   void Prune(const FileReader& file) {
-    Add({PruneRequest({file.index()->slot(), file.index()->digest(), ReadRevision(file).value()})});
+    Add({MakePruneRequest(
+        {file.index()->slot(), file.index()->digest(), ReadRevision(file).value()})});
   }
 
   /// The digest at `slot` of a node that has nothing but the base and the blocks above it.
@@ -96,8 +98,8 @@ TEST_F(DroppedHashesTest, KeepsTheTilesUpToTheGateOverSignersAndOverItsOwnBlock)
   const FileReader file = TakeAt(1535);
   EXPECT_EQ(LowestTilesOf(file), (Numbers{0, 1, 3, 5}));
   EXPECT_EQ(CheckHistory(file)->Root(), history_.tree.Root());
-  EXPECT_EQ(chain::FromLevels(LevelsOf(file))(0, 801), history_.roots[801]);
-  EXPECT_EQ(chain::FromLevels(LevelsOf(file))(0, 600), std::nullopt);
+  EXPECT_EQ(chain::MakeSubtreeRootFn(MakeLevelReader(file))(0, 801), history_.roots[801]);
+  EXPECT_EQ(chain::MakeSubtreeRootFn(MakeLevelReader(file))(0, 600), std::nullopt);
   EXPECT_EQ(file.index()->digest().Hex(),
             "a6f16975310975d437ce1d99e256aff5783587e05f11ba9cce636c07e25c56d9");
 }
@@ -155,7 +157,8 @@ TEST_F(DroppedHashesTest, AFileWithAChangedOrMissingTileIsRefused) {
       return writer.Add({row.key, head, row.value}).ok();
     };
     ASSERT_TRUE(file.Scan("", "", copy).ok() && writer.Finish().ok());
-    EXPECT_EQ(CheckHistory(FileReader::Of(bytes).value()).status().code(), Code::kIntegrity);
+    EXPECT_EQ(CheckHistory(FileReader::FromString(bytes).value()).status().code(),
+              Code::kIntegrity);
   }
 }
 

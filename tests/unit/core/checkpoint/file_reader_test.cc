@@ -47,7 +47,7 @@ TEST_F(FileReaderTest, FindsARowByReadingOnePart) {
   for (int i = 100; i < 142; ++i) {
     read_bytes_ = 0;
     const Result<FoundRow> row = reader.Find(KeyAt(i));
-    EXPECT_EQ(read_bytes_, index_->LengthOf(0));
+    EXPECT_EQ(read_bytes_, index_->PartLength(0));
     if (i % 2 == 0 && i < 140) {
       EXPECT_EQ(row->head, "head");
       EXPECT_EQ(row->value, ValueAt(i));
@@ -60,7 +60,7 @@ TEST_F(FileReaderTest, FindsARowByReadingOnePart) {
 }
 
 TEST_F(FileReaderTest, ScansARangeAcrossParts) {
-  const FileReader reader = FileReader::Of(file_).value();
+  const FileReader reader = FileReader::FromString(file_).value();
   const auto keys = [&](std::string_view from, std::string_view to, std::size_t most = 100) {
     std::vector<std::string> seen;
     const auto visit = [&](const Row& row) {
@@ -78,7 +78,7 @@ TEST_F(FileReaderTest, ScansARangeAcrossParts) {
 }
 
 TEST_F(FileReaderTest, ShowsNoRowOfADamagedPartAndNamesIt) {
-  file_[index_->OffsetOf(2) + 100] ^= 1;
+  file_[index_->PartOffset(2) + 100] ^= 1;
   const FileReader reader = Opened();
   int rows = 0;
   EXPECT_EQ(reader.Scan("", "", [&](const Row&) { return ++rows > 0; }).message(),
@@ -101,7 +101,7 @@ TEST_F(FileReaderTest, AnErrorOfTheDiskIsNoDamage) {
 
 TEST_F(FileReaderTest, EveryChangedBitAroundThePartsShowsAndCostsLittleMemory) {
   for (std::size_t at = 0; at < file_.size(); ++at) {
-    at = at == kFileStart.size() ? index_->offset() : at;
+    at = at == kFileHeader.size() ? index_->offset() : at;
     for (int bit = 0; bit < 8; ++bit) {
       file_[at] = static_cast<char>(file_[at] ^ (1 << bit));
       read_bytes_ = 0;
@@ -121,7 +121,7 @@ TEST_F(FileReaderTest, RefusesAFileThatIsCutOrLonger) {
     EXPECT_EQ(ReadIndex(file_.size() - bytes, Counted()).status().code(), Code::kIntegrity);
     EXPECT_EQ(ReadIndex(file_.size() + bytes, Counted()).status().code(), Code::kIntegrity);
   }
-  EXPECT_FALSE(FileReader::Of(file_ + index_->FileEnd()).ok());
+  EXPECT_FALSE(FileReader::FromString(file_ + index_->EncodeFooter()).ok());
 }
 
 }  // namespace

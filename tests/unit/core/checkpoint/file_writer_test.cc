@@ -50,7 +50,7 @@ TEST(FileWriterTest, EndsAPartWithTheRowThatFillsItAndHandsItOnAtOnce) {
     ASSERT_EQ(file.size() / (64 * (1024 + 13)), (i + 1) / 64);
   }
   const IndexPtr index = writer.Finish().value();
-  ASSERT_EQ(index->parts(), 4U);
+  ASSERT_EQ(index->part_count(), 4U);
   EXPECT_EQ(index->FirstKey(1), "k1064");
   EXPECT_EQ(chain::Sha256(file).Hex(),
             "954c7a8595fc86fa399404c0ee3dbc94faff53e774d0f5df9c7bf1965e73c2ae");
@@ -62,7 +62,7 @@ TEST(FileWriterTest, NoEmptyPartFollowsAFullOne) {
   std::string file;
   FileWriter writer(2, 7, AppendTo(&file));
   ASSERT_TRUE(writer.Add({"a", std::string(kFullPartBytes, 'x')}).ok());
-  EXPECT_EQ(writer.Finish().value()->parts(), 1U);
+  EXPECT_EQ(writer.Finish().value()->part_count(), 1U);
 }
 
 TEST(FileWriterTest, RefusesWhatNoReaderWouldTake) {

@@ -13,7 +13,8 @@ namespace {
 
 /// A part and what an index says of it, right or wrong.
 struct Listed {
-  explicit Listed(const std::vector<Row>& rows) : key(rows.front().key), hash(HashOfPart(rows)) {
+  explicit Listed(const std::vector<Row>& rows)
+      : key(rows.front().key), hash(ComputePartHash(rows)) {
     for (const Row& row : rows) {
       AppendRow(row, &part);
     }
@@ -49,7 +50,8 @@ class IndexTest : public testing::Test {
   /// Integrity unless the bytes are an index with that slot and the digest of index_.
   [[nodiscard]] Result<IndexPtr> ParseAs(const std::string& bytes, Slot slot) const {
     Result<IndexPtr> index = ParseIndex(bytes);
-    const Status same = index.ok() ? index.value()->Expect(slot, index_->digest()) : index.status();
+    const Status same =
+        index.ok() ? index.value()->CheckSlotAndDigest(slot, index_->digest()) : index.status();
     return same.ok() ? std::move(index) : same;
   }
 
@@ -64,13 +66,13 @@ TEST_F(IndexTest, FindsThePartOfAKeyAndItsPlace) {
   EXPECT_EQ(index_->slot(), 7U);
   EXPECT_EQ(index_->version(), 2U);
   for (const char* key : {"", "a", "b", "e\xff"}) {
-    EXPECT_EQ(index_->PartOf(key), 0U) << key;
+    EXPECT_EQ(index_->FindPart(key), 0U) << key;
   }
   for (const char* key : {"f", "g", "\xff"}) {
-    EXPECT_EQ(index_->PartOf(key), 1U) << key;
+    EXPECT_EQ(index_->FindPart(key), 1U) << key;
   }
-  EXPECT_EQ(index_->OffsetOf(1), kFileStart.size() + first_.length);
-  EXPECT_EQ(index_->offset(), index_->OffsetOf(1) + last_.length);
+  EXPECT_EQ(index_->PartOffset(1), kFileHeader.size() + first_.length);
+  EXPECT_EQ(index_->offset(), index_->PartOffset(1) + last_.length);
 }
 
 TEST_F(IndexTest, TheDigestCoversAllButTheLengths) {
@@ -83,7 +85,7 @@ TEST_F(IndexTest, TheDigestCoversAllButTheLengths) {
   const Result<IndexPtr> longer =
       ParseAs(IndexOfParts({first_, last_.With("f", last_.length + 1)}), 7);
   ASSERT_TRUE(longer.ok());
-  EXPECT_EQ(longer.value()->Check(1, last_.part.bytes()).code(), Code::kIntegrity);
+  EXPECT_EQ(longer.value()->CheckPart(1, last_.part.bytes()).code(), Code::kIntegrity);
 }
 
 TEST_F(IndexTest, RefusesWhatBreaksABound) {
@@ -110,19 +112,19 @@ TEST_F(IndexTest, RefusesWhatBreaksABound) {
 TEST_F(IndexTest, PiecesOfAnySizeGiveTheSameIndex) {
   for (std::size_t size = 1; size <= bytes_.size(); ++size) {
     IndexParser parser(bytes_.size());
-    while (parser.added() < bytes_.size()) {
-      ASSERT_TRUE(parser.Add(bytes_.substr(parser.added(), size)).ok()) << size;
+    while (parser.bytes_added() < bytes_.size()) {
+      ASSERT_TRUE(parser.Add(bytes_.substr(parser.bytes_added(), size)).ok()) << size;
     }
     const IndexPtr index = parser.Finish().value();
     EXPECT_EQ(index->digest(), index_->digest()) << size;
     EXPECT_EQ(index->FirstKey(1), "f");
-    EXPECT_EQ(index->OffsetOf(1), index_->OffsetOf(1));
+    EXPECT_EQ(index->PartOffset(1), index_->PartOffset(1));
     EXPECT_EQ(index->file_bytes(), index_->file_bytes());
   }
 }
 
 TEST_F(IndexTest, TheFirstWrongPieceIsRefused) {
-  const std::string start = bytes_.substr(0, kIndexStartBytes);
+  const std::string start = bytes_.substr(0, kIndexHeaderBytes);
   EXPECT_TRUE(IndexParser(bytes_.size()).Add(start).ok());
   EXPECT_FALSE(IndexParser(kMaxIndexBytes).Add(start).ok()) << "two parts need less";
   EXPECT_FALSE(IndexParser(bytes_.size()).Add(bytes_ + "x").ok());
@@ -135,14 +137,14 @@ TEST_F(IndexTest, TheFirstWrongPieceIsRefused) {
 
 TEST_F(IndexTest, TakesAPartOnlyWholeAndInItsPlace) {
   const std::string& part = last_.part.bytes();
-  EXPECT_TRUE(index_->Check(0, first_.part.bytes()).ok());
-  EXPECT_TRUE(index_->Check(1, part).ok());
-  EXPECT_FALSE(index_->Check(0, part).ok());
-  EXPECT_FALSE(index_->Check(2, part).ok());
+  EXPECT_TRUE(index_->CheckPart(0, first_.part.bytes()).ok());
+  EXPECT_TRUE(index_->CheckPart(1, part).ok());
+  EXPECT_FALSE(index_->CheckPart(0, part).ok());
+  EXPECT_FALSE(index_->CheckPart(2, part).ok());
   for (std::size_t bit = 0; bit < part.size() * 8; ++bit) {
     std::string changed = part;
     changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
-    EXPECT_EQ(index_->Check(1, changed).code(), Code::kIntegrity) << bit;
+    EXPECT_EQ(index_->CheckPart(1, changed).code(), Code::kIntegrity) << bit;
   }
 }
 
@@ -150,7 +152,8 @@ TEST_F(IndexTest, RefusesAPartWithTheRightHashThatDoesNotFitItsNeighbours) {
   const std::string almost(kFullPartBytes - 2, 'x');
   for (const Listed& part :
        {first_.With("a", first_.length), Listed({{"b"}, {"f", full_}}), Listed({{"b", almost}})}) {
-    EXPECT_FALSE(ParseIndex(IndexOfParts({part, last_})).value()->Check(0, part.part.bytes()).ok());
+    EXPECT_FALSE(
+        ParseIndex(IndexOfParts({part, last_})).value()->CheckPart(0, part.part.bytes()).ok());
   }
 }
 
@@ -159,7 +162,7 @@ TEST_F(IndexTest, ZerosDoNotPassForAValueThoughTheDigestIsTheSame) {
   const Listed erased({{"f", "head", zeros, chain::Sha256("abc")}});
   const Result<IndexPtr> index = ParseAs(IndexOfParts({first_, erased}), 7);
   ASSERT_TRUE(index.ok());
-  EXPECT_EQ(index.value()->Check(1, erased.part.bytes()).message(),
+  EXPECT_EQ(index.value()->CheckPart(1, erased.part.bytes()).message(),
             "part 1 of the checkpoint at slot 7 is damaged: a value is erased");
 }
 

@@ -28,9 +28,9 @@ TEST(PartTest, GivesBackItsRows) {
 
 TEST(PartTest, ErasingAValueChangesNoHash) {
   const std::string zeros(3, '\0');
-  const Hash whole = HashOfPart({{"k", "h", "abc"}});
-  EXPECT_EQ(HashOfPart({{"k", "h", zeros, chain::Sha256("abc")}}), whole);
-  EXPECT_NE(HashOfPart({{"k", "h", zeros}}), whole);
+  const Hash whole = ComputePartHash({{"k", "h", "abc"}});
+  EXPECT_EQ(ComputePartHash({{"k", "h", zeros, chain::Sha256("abc")}}), whole);
+  EXPECT_NE(ComputePartHash({{"k", "h", zeros}}), whole);
 }
 
 TEST(PartTest, RefusesWhatNoWriterMakes) {

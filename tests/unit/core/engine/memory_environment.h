@@ -12,7 +12,7 @@ namespace cairn::engine {
 
 struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
   Micros Now() override { return now; }
-  TimeIsUp Limit(Micros /*time*/) override {
+  TimeIsUp StartTimeLimit(Micros /*time*/) override {
     return [] { return false; };
   }
 
@@ -32,7 +32,7 @@ struct MemoryEnvironment final : Clock, Storage, QueuedClients<> {
     return opening.ok() ? Result<kv::Table*>(&index.emplace()) : opening;
   }
   Status DiscardIndex() override { return Status::Ok(); }
-  void DeferIndexMerges(bool /*defers*/) override {}
+  void DeferIndexCompactions(bool /*defers*/) override {}
   void ShrinkIndex() override {}
   void DeleteIndex() override { index.reset(); }
   [[nodiscard]] bool IsIndexBusy() const override { return false; }

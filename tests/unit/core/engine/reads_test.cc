@@ -40,9 +40,9 @@ class EngineReadsTest : public ::testing::Test {
   /// A turn has time for one block.
   void Turn() {
     const auto time_is_up = [] { return true; };
-    reads_.Work(host_.now);
-    watches_.Work(host_.now, time_is_up);
-    index_.Work(host_.now, time_is_up);
+    reads_.Poll(host_.now);
+    watches_.Poll(host_.now, time_is_up);
+    index_.Poll(host_.now, time_is_up);
     watches_.CatchUp(host_.now, time_is_up);
     const auto serve = [&](InboundCall& call) {
       return RangeOf(call).view == api::View::kChanges ? watches_.Serve(call, true, time_is_up)
@@ -76,8 +76,8 @@ class EngineReadsTest : public ::testing::Test {
   Result<chain::Statement> Prove(Slot size, Revision revision = 0, const std::string& from = "") {
     using Progress = replica::StatementMaker::Progress;
     const TimeIsUp time_is_up = [] { return false; };
-    replica::StatementSources sources = reads_.ForStatements(time_is_up);
-    sources.root = [](Slot) { return Hash{}; };
+    replica::StatementSources sources = reads_.MakeStatementSources(time_is_up);
+    sources.history_root = [](Slot) { return Hash{}; };
     replica::StatementMaker maker(
         {"cairn", size, {}},
         {.kind = chain::Question::Kind::kEntries, .from = from, .revision = revision}, true);
@@ -85,13 +85,13 @@ class EngineReadsTest : public ::testing::Test {
     while (progress.ok() && progress.value() != Progress::kDone) {
       progress = maker.Step(host_.machine, sources);
     }
-    return progress.ok() ? chain::DecodeStatement(maker.Take().body) : progress.status();
+    return progress.ok() ? chain::DecodeStatement(maker.TakeStatement().body) : progress.status();
   }
 
   MemoryEnvironment host_;
   kv::StoreModel model_;
   RangeReplies replies_{&host_.env};
-  IndexKeeper index_{&host_.env, &replies_};
+  IndexManager index_{&host_.env, &replies_};
   Reads reads_{&host_.env, &replies_, &index_};
   Watches watches_{&host_.env, &replies_, &index_};
 };
@@ -102,7 +102,7 @@ TEST_F(EngineReadsTest, AReadThatCannotGoElsewhereKeepsItsReadPointUntilTheNodeC
       {.address = {.call_id = 2}, .body = api::RangeCall{.from = "key"}, .awaits_catch_up = true});
   Turn();
   reads_.RequestReadPoints([](const Author& /*author*/) { return replica::Token{7}; });
-  ASSERT_TRUE(reads_.TakeReadPoint({7, {Code::kOk, "", 1, ""}}));
+  ASSERT_TRUE(reads_.OnReadPoint({7, {Code::kOk, "", 1, ""}}));
   for (int i = 0; i < 60; ++i) {
     host_.now += kSecond;
     Turn();
@@ -162,7 +162,7 @@ TEST_F(EngineReadsTest, ACallWaitsWhileTheIndexOpensAndLearnsOfAFailure) {
 TEST_F(EngineReadsTest, AnIndexBelowANewBaseIsDeletedIfNoCallHasNeededIt) {
   Put(3);
   EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = model_.revision() - 1}), 1);
-  index_.WorkAhead([] { return false; });
+  index_.BuildAhead([] { return false; });
   ASSERT_TRUE(index_.HasReached(model_.revision()));
   Put(3);
   host_.base.slot = 5;
@@ -174,7 +174,7 @@ TEST_F(EngineReadsTest, AnIndexBelowANewBaseIsDeletedIfNoCallHasNeededIt) {
   EXPECT_EQ(TurnsFor({.view = api::View::kChanges, .revision = 6}), 1);
 
   host_.base.scan = [](auto&&...) { return Status::Other("the seeding gets no further"); };
-  index_.WorkAhead([] { return true; });
+  index_.BuildAhead([] { return true; });
   Turn();
   ASSERT_TRUE(host_.index);
   EXPECT_FALSE(index_.IsSeeding()) << "a busy node does not continue what one idle turn began";
@@ -206,7 +206,7 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
                                          {.from = "u", .to = api::KeyAfter("u")},
                                          {.from = "v", .to = "x"},
                                          {.from = "y"}};
-  host_.env.sizes.lag = 3;
+  host_.env.sizes.watch_lag_threshold = 3;
   std::vector<std::vector<api::Entry>> seen(watches.size());
   for (std::size_t id = 0; id < watches.size(); ++id) {
     watches[id].view = api::View::kChanges;
@@ -222,7 +222,7 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
     } else if (const auto part = Take(id)) {
       seen[id].insert(seen[id].end(), part->entries.begin(), part->entries.end());
       watches[id].revision = part->revision;
-      watches[id].place = part->place;
+      watches[id].change_offset = part->change_offset;
       Ask(id, watches[id]);
     }
   };
@@ -239,7 +239,8 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
     }
     for (std::size_t id = 0; id < watches.size(); ++id) {
       std::vector<api::Entry> wanted = model_.changes();
-      std::erase_if(wanted, [&](const api::Entry& one) { return !kv::IsIn(watches[id], one.key); });
+      std::erase_if(wanted,
+                    [&](const api::Entry& one) { return !kv::IsInRange(watches[id], one.key); });
       ASSERT_EQ(seen[id], wanted) << "watch " << id << " in round " << round;
     }
   }
@@ -248,8 +249,8 @@ TEST_F(EngineReadsTest, EachWatchGetsAllItsChangesOnceWithoutWaitingForItsTimeTo
 TEST_F(EngineReadsTest, LaggingWatchesShareTheirReadsOfBlocks) {
   constexpr std::size_t kWatches = 100;
   constexpr std::size_t kBlocks = 2'000;
-  host_.env.sizes.part.kept_bytes = 0;
-  host_.env.sizes.part.block_bytes = 64 << 10;
+  host_.env.sizes.part_limits.cache_bytes = 0;
+  host_.env.sizes.part_limits.block_bytes = 64 << 10;
   for (std::size_t i = 0; i < kBlocks; ++i) {
     Apply({.key = std::to_string(i % kWatches), .value = std::to_string(i)});
   }
@@ -275,14 +276,14 @@ TEST_F(EngineReadsTest, LaggingWatchesShareTheirReadsOfBlocks) {
 }
 
 TEST_F(EngineReadsTest, APruneOrCompactionDuringASharedPassEndsOnlyTheWatchesBelowIt) {
-  host_.env.sizes.lag = 0;
-  host_.env.sizes.part.block_bytes = 1;  // A step reads one block.
-  host_.env.sizes.part.blocks = 0;       // The state tells the versions, so no index is needed.
+  host_.env.sizes.watch_lag_threshold = 0;
+  host_.env.sizes.part_limits.block_bytes = 1;  // A step reads one block.
+  host_.env.sizes.part_limits.blocks = 0;  // The state tells the versions, so no index is needed.
   for (int i = 0; i < 100; ++i) {
     Apply({.key = std::to_string(i), .value = "value"});
   }
   const auto ask = [this](std::uint64_t id, Revision revision, bool goes_on) {
-    Ask(id, {.view = api::View::kChanges, .revision = revision, .goes_on = goes_on});
+    Ask(id, {.view = api::View::kChanges, .revision = revision, .is_continuation = goes_on});
   };
   ask(1, 10, true);
   ask(2, 30, false);
@@ -304,8 +305,8 @@ TEST_F(EngineReadsTest, APruneOrCompactionDuringASharedPassEndsOnlyTheWatchesBel
 }
 
 TEST_F(EngineReadsTest, AWatchLeavesASharedPassOnlyWithWholeRevisions) {
-  host_.env.sizes.lag = 0;
-  host_.env.sizes.part.entries = 2;
+  host_.env.sizes.watch_lag_threshold = 0;
+  host_.env.sizes.part_limits.entries = 2;
   Put(1);
   Apply({.op = Op::kTxn,
          .value = api::EncodeTransaction(
@@ -317,7 +318,7 @@ TEST_F(EngineReadsTest, AWatchLeavesASharedPassOnlyWithWholeRevisions) {
   Turn();
   const api::RangePart narrow = Take(2).value();
   EXPECT_EQ(narrow.revision, 2U);
-  EXPECT_EQ(narrow.place, 0U);
+  EXPECT_EQ(narrow.change_offset, 0U);
 }
 
 TEST_F(EngineReadsTest, KeysOutsideTheRangeOfTheirCallAreRefused) {
@@ -329,8 +330,10 @@ TEST_F(EngineReadsTest, KeysOutsideTheRangeOfTheirCallAreRefused) {
 
 TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange) {
   Put(1);
-  Ask(1,
-      {.view = api::View::kChanges, .revision = model_.revision() - 1, .place = 1, .wait_ms = 600});
+  Ask(1, {.view = api::View::kChanges,
+          .revision = model_.revision() - 1,
+          .change_offset = 1,
+          .wait_ms = 600});
   Turn();
   ASSERT_EQ(watches_.size(), 1U);
   Put(1);
@@ -339,13 +342,13 @@ TEST_F(EngineReadsTest, AWatchThatWaitsAfterTheRestOfARevisionGetsTheNextChange)
 }
 
 TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedRevision) {
-  AppendBlock(VersionRequest(kSecondVersion));
+  AppendBlock(MakeVersionRequest(kSecondVersion));
   Put(2);
   const auto watch_after = [](Revision revision, std::uint32_t place) {
     return api::RangeCall{.from = "u",
                           .view = api::View::kChanges,
                           .revision = revision,
-                          .place = place,
+                          .change_offset = place,
                           .wait_ms = 600};
   };
   Ask(1, watch_after(2, 0));
@@ -353,7 +356,7 @@ TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedR
   Ask(3, watch_after(3, 0));
   Turn();
   ASSERT_EQ(watches_.size(), 3U);
-  AppendBlock(SkipRequest(1'000, /*doubted=*/1));
+  AppendBlock(MakeSkipRequest(1'000, /*blocks_in_doubt=*/1));
   Apply({.key = "u", .value = "value"});
   Settle();
   EXPECT_EQ(Take(1).value().entries.at(0).revision, 1'001U);
@@ -364,7 +367,7 @@ TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedR
 TEST_F(EngineReadsTest, WhileTheUndoLogIsOnANativeListChangesNodesWithoutTheIndex) {
   reads_.ExpectRecentReads();
   Put(3);
-  Ask(1, {.view = api::View::kAt, .revision = 3, .goes_on = true});
+  Ask(1, {.view = api::View::kAt, .revision = 3, .is_continuation = true});
   Turn();
   EXPECT_EQ(Take(1).value().entries, std::vector{model_.changes().at(1)});
   EXPECT_FALSE(host_.index);
@@ -385,7 +388,7 @@ TEST_F(EngineReadsTest, ARangeThatIsBeingWrittenIsProvedWithoutTheIndex) {
 }
 
 TEST_F(EngineReadsTest, ALatePartOfAProofNeedsNoIndex) {
-  host_.env.sizes.part.entries = 1;
+  host_.env.sizes.part_limits.entries = 1;
   Apply({.key = "a", .value = "value"});
   Put(1);
   ASSERT_TRUE(Prove(3).ok());

@@ -21,7 +21,7 @@ class EngineTurnTest : public ::testing::Test, TurnHost {
       }
     }
     ASSERT_TRUE(replica_.leading());
-    calls_.Take({{.call_id = 1}, api::Write{{7, 1, 1, 0, Op::kPut, "key", "value"}}});
+    calls_.HandleCall({{.call_id = 1}, api::Write{{7, 1, 1, 0, Op::kPut, "key", "value"}}});
   }
   Code CodeOf(std::uint64_t call) { return std::get<api::Answer>(host_.replies.at(call)).code; }
 
@@ -31,15 +31,16 @@ class EngineTurnTest : public ::testing::Test, TurnHost {
                             &host_.machine,
                             host_.now};
   Turn turn_{&replica_, this};
-  Calls calls_{&host_.env, &replica_, 1, {.serve = nullptr, .prove = [](const TimeIsUp&) {}}};
+  Calls calls_{
+      &host_.env, &replica_, 1, {.serve = nullptr, .advance_proofs = [](const TimeIsUp&) {}}};
   bool has_slow_disk_ = false;
   bool is_durable_ = false;
 
  private:
   void Send(const std::vector<replica::Outbound>& /*messages*/) override {}
-  void Answer(std::vector<replica::LocalAnswer> answers) override {
+  void DeliverAnswers(std::vector<replica::LocalAnswer> answers) override {
     for (replica::LocalAnswer& answer : answers) {
-      EXPECT_TRUE(calls_.Answer(std::move(answer)));
+      EXPECT_TRUE(calls_.HandleAnswer(std::move(answer)));
     }
   }
   void SetEra(const Hash& /*era*/) override {}
@@ -65,7 +66,7 @@ TEST_F(EngineTurnTest, APutIsAnsweredAfterItsCommit) {
 TEST_F(EngineTurnTest, ReadsDuringABackgroundCommitDoNotSeeItsPut) {
   has_slow_disk_ = true;
   ASSERT_TRUE(turn_.Begin());
-  calls_.Take({{.call_id = 2}, api::StaleRead{"key"}});
+  calls_.HandleCall({{.call_id = 2}, api::StaleRead{"key"}});
   ASSERT_TRUE(turn_.Begin());
   calls_.EndTurn();
   EXPECT_EQ(CodeOf(2), Code::kNotFound);

@@ -20,7 +20,7 @@ class WaitingWatchesTest : public ::testing::Test {
     watches_.Add({{.call_id = id}, api::RangeCall{.from = std::move(from), .to = std::move(to)}},
                  deadline);
   }
-  static CallIds Sorted(const WaitingWatches::Calls& calls) {
+  static CallIds Sorted(const WaitingWatches::CallList& calls) {
     CallIds ids;
     for (const InboundCall& call : calls) {
       ids.push_back(call.address.call_id);
@@ -61,7 +61,7 @@ TEST_F(WaitingWatchesTest, AWatchIsReturnedOnceAndWithItsKeys) {
   EXPECT_TRUE(watches_.TakeDue(9).empty());
   EXPECT_TRUE(watches_.TakeCall({.port = 1, .call_id = 1}).empty());
   EXPECT_TRUE(watches_.TakeCall({.connection = 1, .call_id = 1}).empty());
-  const WaitingWatches::Calls due = watches_.TakeDue(10);
+  const WaitingWatches::CallList due = watches_.TakeDue(10);
   ASSERT_EQ(due.size(), 1U);
   EXPECT_EQ(std::get<api::RangeCall>(due[0].body).from, "a");
   EXPECT_EQ(std::get<api::RangeCall>(due[0].body).to, "b");

@@ -21,7 +21,7 @@ class PastAtBase {
  public:
   PastAtBase(std::uint64_t seed, Slot base, Slot tip) : random_(seed) {
     random_.compactions = false;
-    Add({VersionRequest(kSecondVersion)});
+    Add({MakeVersionRequest(kSecondVersion)});
     Grow(base);
     at_base_ = whole_table_;
     base_ = {base, whole_.revision(),
@@ -59,7 +59,7 @@ class PastAtBase {
     if (index_->slot() < base_.slot) {
       return index_->Seed(base_, chain_.at(base_.slot - 1)->hash, 2);
     }
-    index_->AddSome(*chain_.at(index_->slot()), *machine_);
+    index_->AddStep(*chain_.at(index_->slot()), *machine_);
     return Status::Ok();
   }
   /// Works on the index only when the read needs it.
@@ -184,9 +184,10 @@ TEST(PastAtBaseTest, NothingPassesTheBaseEvenIfItGoesOn) {
   past.IndexBeforePruning(40);
   const Revision first = past.base().revision;
   for (const api::View view : {api::View::kAt, api::View::kChanges}) {
-    const api::RangeCall call{.view = view, .revision = first - 1, .place = 1, .goes_on = true};
+    const api::RangeCall call{
+        .view = view, .revision = first - 1, .change_offset = 1, .is_continuation = true};
     EXPECT_EQ(past.Read(call).status().code(), Code::kCompacted);
-    EXPECT_EQ(FirstReadable(past.machine(), past.history().base(), call),
+    EXPECT_EQ(FirstReadableRevision(past.machine(), past.history().base(), call),
               view == api::View::kAt ? first : first + 1);
   }
   EXPECT_EQ(past.history().ChangesIn(30).status().code(), Code::kCompacted);

@@ -20,25 +20,25 @@ TEST(ChangesTest, ABlockIsReadWithItsEffects) {
                                       {1, 3, 0, 0, Op::kTxn, "", txn},
                                       {1, 4, 0, 0, Op::kDel, "d", ""}});
   MemoryTable table;
-  Effects effects(&table);
+  EffectsRecorder effects(&table);
   effects.Begin(7, 10);
-  effects.Nothing(1);
+  effects.RecordNoChange(1);
   effects.BeginTransaction(2, false, /*is_first_version=*/true);
-  effects.Deleted("a", {2, 1});
-  effects.Deleted("b", {3, 1});
+  effects.AddDeletedKey("a", {2, 1});
+  effects.AddDeletedKey("b", {3, 1});
   EXPECT_EQ(effects.EndDelete(), 2U);
-  effects.Chose(false);
-  effects.KeptValue("3");
-  effects.KeptLease(5);
+  effects.RecordBranch(false);
+  effects.RecordKeptValue("3");
+  effects.RecordKeptLease(5);
   EXPECT_EQ(effects.End().size(), 2U);
-  const Changes changes(*block, table.Get(Effects::RowKey(7)).value());
+  const Changes changes(*block, table.Get(EffectsRecorder::RowKey(7)).value());
   std::string text;
-  for (const Change& change : changes.all()) {
+  for (const Change& change : changes.inline_changes()) {
     text += std::to_string(change.revision) + (change.is_delete ? " del " : " put ") +
             std::string(change.key) + std::string(change.value) + ";";
   }
   EXPECT_EQ(text, "11 put p0;12 del a;12 del b;12 put e2;12 put f3;13 del d;");
-  EXPECT_EQ(changes.all().at(4).lease, 5U);
+  EXPECT_EQ(changes.inline_changes().at(4).lease, 5U);
   EXPECT_EQ(changes.revision(), 13U);
 }
 

@@ -6,10 +6,10 @@ namespace cairn::kv {
 namespace {
 
 TEST(CompareTest, AnAbsentKeyHasNumbersOfZeroAndNoValue) {
-  EXPECT_TRUE(HoldsWithoutKey(api::RevisionIs("k", 0)));
-  EXPECT_FALSE(HoldsWithoutKey(api::RevisionIs("k", 7)));
-  EXPECT_FALSE(HoldsWithoutKey(api::ValueIs("k", "")));
-  EXPECT_TRUE(Holds(api::ValueIs("k", ""), api::Entry{}));
+  EXPECT_TRUE(CompareHoldsWithoutKey(api::RevisionIs("k", 0)));
+  EXPECT_FALSE(CompareHoldsWithoutKey(api::RevisionIs("k", 7)));
+  EXPECT_FALSE(CompareHoldsWithoutKey(api::ValueIs("k", "")));
+  EXPECT_TRUE(CompareHolds(api::ValueIs("k", ""), api::Entry{}));
 }
 
 }  // namespace

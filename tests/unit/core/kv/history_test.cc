@@ -18,7 +18,7 @@ using Entries = std::vector<Entry>;
 /// A chain of random requests, its state and index, and what the store held at each revision.
 class HistoryTest : public ::testing::Test {
  protected:
-  explicit HistoryTest(std::size_t piece_keys = kPieceKeys)
+  explicit HistoryTest(std::size_t piece_keys = kMaxChunkKeys)
       : machine_(&table_, 10, kSessionRest, piece_keys) {}
 
   void Build(std::uint64_t seed, int blocks) {
@@ -72,12 +72,13 @@ class HistoryTest : public ::testing::Test {
       if (call.view == api::View::kAt && !part->next.empty()) {
         call.from = part->next;
       } else if (call.view == api::View::kChanges && part->revision < machine_.revision()) {
-        if (std::pair(part->revision, part->place) <= std::pair(call.revision, call.place)) {
+        if (std::pair(part->revision, part->change_offset) <=
+            std::pair(call.revision, call.change_offset)) {
           ADD_FAILURE() << "the next part begins where this one began";
           return all;
         }
         call.revision = part->revision;
-        call.place = part->place;
+        call.change_offset = part->change_offset;
       } else if (call.view == api::View::kVersions && part->revision != 0) {
         call.revision = part->revision;
       } else {
@@ -96,7 +97,7 @@ class HistoryTest : public ::testing::Test {
       if (!part.ok()) {
         ASSERT_EQ(part.status().code(), Code::kUnavailable);
         const Block& block = *chain_.at(index_.slot());
-        index_.AddSome(block, machine_);
+        index_.AddStep(block, machine_);
         continue;
       }
       ASSERT_EQ(part->previous.size(), part->entries.size());
@@ -106,9 +107,10 @@ class HistoryTest : public ::testing::Test {
         change.time = 0;
         store[change.key] = change.deleted() ? Entry{} : change;
       }
-      ASSERT_GT(std::pair(part->revision, part->place), std::pair(call.revision, call.place));
+      ASSERT_GT(std::pair(part->revision, part->change_offset),
+                std::pair(call.revision, call.change_offset));
       call.revision = part->revision;
-      call.place = part->place;
+      call.change_offset = part->change_offset;
     }
     std::erase_if(store, [](const auto& one) { return one.second.key.empty(); });
     EXPECT_EQ(store, model_.entries());
@@ -149,7 +151,7 @@ TEST_F(HistoryTest, TheUndoLogGivesTheSameChangesAndPreviousValues) {
   indexed_ = 0;
   Build(13, 300);
   // Without the log, these limits make the history ask for the index.
-  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .kept_bytes = 0};
+  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .cache_bytes = 0};
   ExpectPrevious();
   EXPECT_EQ(index_.slot(), 0U) << "the index was needed";
 }
@@ -180,7 +182,7 @@ TEST_F(HistoryTest, ThePastIsTheSameWhicheverLimitEndsItsParts) {
             {.to = "v", .view = api::View::kChanges, .revision = revision}}) {
         limits_ = {};
         const Entries whole = ReadAll(call);
-        limits_.kept_bytes = 0;
+        limits_.cache_bytes = 0;
         limits_.*limit = 1 + revision % 3;
         ASSERT_EQ(ReadAll(call), whole) << revision;
       }
@@ -211,9 +213,11 @@ TEST_F(HistoryTest, APastThatWasCompactedIsReadByThoseOnlyWhoHadBegun) {
   const auto code = [&](api::RangeCall call) { return history_.Read(call).status().code(); };
   EXPECT_EQ(code({.view = api::View::kAt, .revision = first - 1}), Code::kCompacted);
   EXPECT_EQ(code({.view = api::View::kAt, .revision = first}), Code::kOk);
-  EXPECT_EQ(code({.view = api::View::kAt, .revision = first - 1, .goes_on = true}), Code::kOk);
+  EXPECT_EQ(code({.view = api::View::kAt, .revision = first - 1, .is_continuation = true}),
+            Code::kOk);
   EXPECT_EQ(code({.view = api::View::kChanges, .revision = first - 2}), Code::kCompacted);
-  EXPECT_EQ(code({.view = api::View::kChanges, .revision = first - 2, .goes_on = true}), Code::kOk);
+  EXPECT_EQ(code({.view = api::View::kChanges, .revision = first - 2, .is_continuation = true}),
+            Code::kOk);
   const auto changes = history_.Read({.view = api::View::kChanges, .revision = first - 1});
   EXPECT_EQ(changes.value().entries.at(0).revision, first) << "not even a deletion is missing";
 
@@ -293,11 +297,11 @@ TEST_F(HistoryTest, ARevisionThatIsTooLargeForAPartGoesOnInTheNextOne) {
 // The node that has sent the changes so far was ahead of this one.
 TEST_F(HistoryTest, AStateThatIsBehindTheCallerKeepsHisPlace) {
   Build(6, 5);
-  const Result<api::RangePart> part =
-      history_.Read({.view = api::View::kChanges, .revision = machine_.revision(), .place = 7});
+  const Result<api::RangePart> part = history_.Read(
+      {.view = api::View::kChanges, .revision = machine_.revision(), .change_offset = 7});
   EXPECT_TRUE(part->entries.empty());
   EXPECT_EQ(part->revision, machine_.revision());
-  EXPECT_EQ(part->place, 7U);
+  EXPECT_EQ(part->change_offset, 7U);
 }
 
 TEST_F(HistoryTest, APartReadsNoMoreOfWhatHasChangedThanOfWhatItShows) {
@@ -327,9 +331,9 @@ TEST_F(HistoryTest, TheIndexGoesOnWhereItStood) {
   EXPECT_EQ(again.slot(), index_.slot());
   EXPECT_EQ(again.hash(), machine_.applied_hash());
   EXPECT_EQ(again.revision(), machine_.revision());
-  EXPECT_TRUE(VersionIndex::IsKnown(index_table_));
+  EXPECT_TRUE(VersionIndex::IsSupportedFormat(index_table_));
   index_table_.Put("a", "\x09");
-  EXPECT_FALSE(VersionIndex::IsKnown(index_table_));
+  EXPECT_FALSE(VersionIndex::IsSupportedFormat(index_table_));
 }
 
 TEST_F(HistoryTest, RecentChangesNeedNoIndex) {
@@ -367,7 +371,7 @@ TEST_F(HistoryTest, EachChangeHasWhatItReplacedWhicheverLimitEndsItsPart) {
   ExpectPrevious();
   for (const auto limit :
        {&PartLimits::entries, &PartLimits::bytes, &PartLimits::blocks, &PartLimits::block_bytes}) {
-    limits_ = {.kept_bytes = 0};
+    limits_ = {.cache_bytes = 0};
     limits_.*limit = 3;
     ExpectPrevious();
   }
@@ -385,7 +389,7 @@ TEST_F(HistoryTest, PreviousValuesInRecentBlocksNeedNoIndex) {
 TEST_F(HistoryTest, PreviousValuesBeyondTheRecentBlocksComeFromAnIndexThatLags) {
   indexed_ = 0;
   Build(13, 300);
-  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .kept_bytes = 0};
+  limits_ = {.entries = 2, .blocks = 1, .block_bytes = 40'000, .cache_bytes = 0};
   ExpectPrevious();
   EXPECT_GT(index_.slot(), 0U);
 }
@@ -432,13 +436,14 @@ TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
         .filter = {bound(), bound(), bound(), bound()},
         .counts_rest = true,
         .lease = random.Below(2) * random.Below(4)};
-    limits_ = {.entries = 1 + random.Below(3), .bytes = 1 + random.Below(20), .counted_back = 2};
+    limits_ = {.entries = 1 + random.Below(3), .bytes = 1 + random.Below(20), .lookups = 2};
     std::pair<Entries, std::uint64_t> expected;
     for (const auto& [key, entry] : past_.at(at)) {
       const api::RevisionFilter& filter = call.filter;
-      const bool is_out = entry.revision < filter.least || entry.created < filter.least_created ||
-                          (filter.most != 0 && entry.revision > filter.most) ||
-                          (filter.most_created != 0 && entry.created > filter.most_created);
+      const bool is_out = entry.revision < filter.min_revision ||
+                          entry.created < filter.min_created ||
+                          (filter.max_revision != 0 && entry.revision > filter.max_revision) ||
+                          (filter.max_created != 0 && entry.created > filter.max_created);
       if (call.lease == 0 || call.lease == entry.lease) {
         ++expected.second;
         if (!is_out && (call.limit == 0 || expected.first.size() < call.limit)) {
@@ -454,7 +459,7 @@ TEST_F(HistoryTest, FiltersLimitsAndLeasesChooseAlikeInThePresentAndInThePast) {
 class PlacedValuesOfHistoryTest : public HistoryTest {
  protected:
   PlacedValuesOfHistoryTest() {
-    Add({VersionRequest(kSecondVersion)});
+    Add({MakeVersionRequest(kSecondVersion)});
     for (int block = 0; block < 8; ++block) {
       std::vector<Request> updates;
       for (int i = 0; i < 32; ++i) {
@@ -482,7 +487,7 @@ class PlacedValuesOfHistoryTest : public HistoryTest {
   History::ReadBlock CountedBlocks() {
     return [this](Slot slot) { return ++blocks_, chain_.at(slot - 1); };
   }
-  History::ReadBytes Bytes(bool rotten) {
+  History::ReadPartial Bytes(bool rotten) {
     return [this, rotten](Slot slot, std::size_t offset, std::span<char> bytes) {
       chain_.at(slot - 1)->encoded.copy(bytes.data(), bytes.size(), offset);
       bytes.back() = rotten ? '?' : bytes.back();
@@ -525,24 +530,25 @@ TEST_F(HistoryTest, AnIndexOfFormatTwoIsContinuedInFormatThree) {
   EXPECT_EQ(position.front(), 3);
   position.front() = 2;
   index_table_.Put("a", position);
-  ASSERT_TRUE(VersionIndex::IsKnown(index_table_));
+  ASSERT_TRUE(VersionIndex::IsSupportedFormat(index_table_));
   EXPECT_EQ(VersionIndex(&index_table_).slot(), index_.slot());
   Add({{1, 2, 2, 0, Op::kPut, "a", std::string(5'000, 'a')},
        {1, 3, 3, 0, Op::kPut, "b", std::string(5'000, 'b')}});
-  EXPECT_TRUE(index_.Find("a", machine_.revision()).value().value.has_value());
+  EXPECT_TRUE(index_.Find("a", machine_.revision()).value().location.has_value());
   EXPECT_EQ(index_table_.Get("a").value().front(), 3);
 }
 
 /// The parameter: the keys of a piece of effects.
 class PiecesTest : public HistoryTest, public ::testing::WithParamInterface<std::size_t> {
  protected:
-  PiecesTest() : HistoryTest(GetParam()) { Add({VersionRequest(kSecondVersion)}); }
+  PiecesTest() : HistoryTest(GetParam()) { Add({MakeVersionRequest(kSecondVersion)}); }
 
   void ExpectChanges() {
     for (const auto& [from, to] : {std::pair("w", "x"), {"x", ""}, {"", ""}}) {
       const api::RangeCall call{.from = from, .to = to, .view = api::View::kChanges};
       Entries expected = model_.changes();
-      std::erase_if(expected, [&call](const Entry& change) { return !IsIn(call, change.key); });
+      std::erase_if(expected,
+                    [&call](const Entry& change) { return !IsInRange(call, change.key); });
       EXPECT_EQ(ReadAll(call), expected);
     }
   }
@@ -562,13 +568,13 @@ TEST_P(PiecesTest, RecentChangesAndTheirPreviousValuesNeedNoIndex) {
 TEST_P(PiecesTest, ChangesAreTheSameWhicheverLimitEndsTheirParts) {
   indexed_ = 0;
   Build(22, 200);
-  limits_ = {.blocks = 2, .block_bytes = 1, .kept_bytes = 0};
+  limits_ = {.blocks = 2, .block_bytes = 1, .cache_bytes = 0};
   ExpectPrevious();
   while (index_.slot() < machine_.applied()) {
-    index_.AddSome(*chain_.at(index_.slot()), machine_);
+    index_.AddStep(*chain_.at(index_.slot()), machine_);
   }
   for (const auto limit : {&PartLimits::entries, &PartLimits::bytes, &PartLimits::block_bytes}) {
-    limits_ = {.kept_bytes = 0};
+    limits_ = {.cache_bytes = 0};
     limits_.*limit = 1;
     ExpectChanges();
     ExpectPrevious();
@@ -581,7 +587,7 @@ TEST_P(PiecesTest, AnIndexThatIsOpenedAnewAfterEachPieceHasEveryVersion) {
   std::size_t steps = 0;
   for (; VersionIndex(&table).slot() < machine_.applied(); ++steps) {
     VersionIndex index(&table);
-    index.AddSome(*chain_.at(index.slot()), machine_);
+    index.AddStep(*chain_.at(index.slot()), machine_);
   }
   EXPECT_GT(steps, machine_.applied());
   EXPECT_TRUE(table == index_table_);

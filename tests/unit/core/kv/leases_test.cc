@@ -17,9 +17,9 @@ class LeasesTest : public ::testing::Test {
   }
   /// Returns the number of keys that it has deleted.
   std::uint64_t End(Leases* leases, api::LeaseId id) {
-    Effects effects(&table_);
+    EffectsRecorder effects(&table_);
     KeyBudget whole;
-    EXPECT_TRUE(leases->End(id, &store_, &effects, &whole));
+    EXPECT_TRUE(leases->Revoke(id, &store_, &effects, &whole));
     return effects.EndDelete();
   }
 
@@ -61,18 +61,18 @@ TEST_F(LeasesTest, OneAuthorHasHalfOfTheLeasesAtMost) {
   const Author greedy{{1}};
   const Author polite{{2}};
   for (api::LeaseId id = 1; id <= kMaxLeases / 2; ++id) {
-    ASSERT_TRUE(leases_.HasRoomFor(greedy));
+    ASSERT_TRUE(leases_.CanGrant(greedy));
     leases_.Grant({id, 5}, 1, greedy);
   }
   for (const Leases& each : {leases_, Leases(&table_)}) {
-    EXPECT_FALSE(each.HasRoomFor(greedy));
-    EXPECT_TRUE(each.HasRoomFor(polite));
-    EXPECT_TRUE(each.HasRoomFor({}));
+    EXPECT_FALSE(each.CanGrant(greedy));
+    EXPECT_TRUE(each.CanGrant(polite));
+    EXPECT_TRUE(each.CanGrant({}));
   }
   End(&leases_, 1);
-  EXPECT_TRUE(leases_.HasRoomFor(greedy));
+  EXPECT_TRUE(leases_.CanGrant(greedy));
   // Without keys only the whole counts.
-  for (api::LeaseId id = 1; leases_.HasRoomFor({}); ++id) {
+  for (api::LeaseId id = 1; leases_.CanGrant({}); ++id) {
     leases_.Grant({kMaxLeases + id, 5}, 1);
   }
   EXPECT_EQ(leases_.all().size(), kMaxLeases);
@@ -81,16 +81,16 @@ TEST_F(LeasesTest, OneAuthorHasHalfOfTheLeasesAtMost) {
 TEST_F(LeasesTest, AtTheFirstVersionALeaseHasABoundedNumberOfKeys) {
   leases_.Grant({7, 5}, 1);
   for (std::uint32_t i = 0; i < kMaxLeaseKeys; ++i) {
-    ASSERT_TRUE(leases_.MakeRoom(7, 1, store_, 5));
+    ASSERT_TRUE(leases_.EnsureCapacity(7, 1, store_, 5));
     Put("key" + std::to_string(i), 7);
   }
-  EXPECT_FALSE(leases_.MakeRoom(7, 1, store_, 5));
-  EXPECT_FALSE(leases_.MakeRoom(8, 1, store_, 5)) << "there is no such lease";
+  EXPECT_FALSE(leases_.EnsureCapacity(7, 1, store_, 5));
+  EXPECT_FALSE(leases_.EnsureCapacity(8, 1, store_, 5)) << "there is no such lease";
   store_.Delete("key5");
   Put("key6", 0);
-  EXPECT_FALSE(leases_.MakeRoom(7, 2, store_, 5)) << "a block looks at all keys once at most";
-  EXPECT_TRUE(leases_.MakeRoom(7, 2, store_, 6)) << "keys that left it make room";
-  EXPECT_FALSE(leases_.MakeRoom(7, 3, store_, 6));
+  EXPECT_FALSE(leases_.EnsureCapacity(7, 2, store_, 5)) << "a block looks at all keys once at most";
+  EXPECT_TRUE(leases_.EnsureCapacity(7, 2, store_, 6)) << "keys that left it make room";
+  EXPECT_FALSE(leases_.EnsureCapacity(7, 3, store_, 6));
 }
 
 TEST_F(LeasesTest, IsSweptWhenItsRecordsHaveDoubled) {
@@ -116,11 +116,11 @@ TEST_F(LeasesTest, FindsAKeyOutsideOfPrefixes) {
   for (const char* key : {"a/1", "a/2", "b", "c/1", "\xff\xff"}) {
     Put(key, 7);
   }
-  EXPECT_EQ(leases_.KeyOutside(7, {}, store_), "a/1");
-  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/", "\xff"}, store_), "b");
+  EXPECT_EQ(leases_.FindKeyOutside(7, {}, store_), "a/1");
+  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/", "\xff"}, store_), "b");
   Put("b", 0);
-  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/", "\xff"}, store_), std::nullopt);
-  EXPECT_EQ(leases_.KeyOutside(7, {"c/", "a/"}, store_), "\xff\xff");
+  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/", "\xff"}, store_), std::nullopt);
+  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/"}, store_), "\xff\xff");
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ TEST(MembersRowTest, BelowTheGateThereIsNoRow) {
   StateMachine state(&table, 10);
   state.Apply(*paxos::Chain(1)[1]);
   EXPECT_FALSE(table.Get("n"));
-  EXPECT_EQ(state.members(), VotersOf(paxos::Roster(3)));
+  EXPECT_EQ(state.members(), MembersFromIncarnations(paxos::Roster(3)));
   table.Put("n", "damaged");
   EXPECT_EQ(CheckFormat(table).code(), Code::kIntegrity);
 }

@@ -72,9 +72,9 @@ class PausesTest : public ::testing::Test {
       EXPECT_EQ(std::pair(machine->revision(), machine->compacted()), std::pair(before, compacted));
     }
   }
-  void Upgrade() { machine_.Apply(*Next({VersionRequest(kSecondVersion)})); }
+  void Upgrade() { machine_.Apply(*Next({MakeVersionRequest(kSecondVersion)})); }
   [[nodiscard]] std::size_t Pieces(const BlockPtr& block) const {
-    return Changes(*block, machine_.EffectsOf(block->slot())).pieces().size();
+    return Changes(*block, machine_.EffectsOf(block->slot())).chunks().size();
   }
 
   ObservedTable table_;
@@ -96,7 +96,7 @@ TEST_F(PausesTest, AnyPausesGiveEqualTablesAndTheAnswersOfTheModel) {
     for (Slot slot = 1; slot <= 200; ++slot) {
       std::vector<Request> requests = {random.Next(), random.Next(), random.Next()};
       if (slot == 40) {
-        requests[1] = VersionRequest(kSecondVersion);
+        requests[1] = MakeVersionRequest(kSecondVersion);
       }
       const BlockPtr block =
           chain::Seal(slot, whole.applied_hash(), slot, Next(std::move(requests))->requests);
@@ -122,7 +122,7 @@ TEST_F(PausesTest, AnyPausesGiveEqualTablesAndTheAnswersOfTheModel) {
 }
 
 TEST_F(PausesTest, ARangeOfAnySizeGoesAtOneRevisionFromTheSecondVersionOn) {
-  constexpr std::size_t kKeys = 2 * kPieceKeys + 1;
+  constexpr std::size_t kKeys = 2 * kMaxChunkKeys + 1;
   const Revision before = Fill(kKeys).revision;
   const Request all = Txn({api::TxnDelete{{"k", "l"}}});
   EXPECT_EQ(machine_.Apply(*Next({all})).at(0).code, Code::kTooLarge);
@@ -167,7 +167,8 @@ TEST_F(PausesTest, TheFirstVersionWritesNoPieces) {
   const BlockPtr block =
       Next({Txn({api::TxnDelete{{"a", "b"}}}), Txn({api::TxnDelete{{"b", ""}}})});
   InTurns(&machine_, block, 1'000);
-  EXPECT_EQ(Changes(*block, machine_.EffectsOf(block->slot())).all().size(), 2 * kMaxTxnKeys);
+  EXPECT_EQ(Changes(*block, machine_.EffectsOf(block->slot())).inline_changes().size(),
+            2 * kMaxTxnKeys);
   EXPECT_EQ(Pieces(block), 0U);
 }
 

@@ -27,22 +27,22 @@ TEST(RecordTest, MergingIsAssociative) {
   const std::string second = RecordOf({true, 3, 4, 4, 1, 9}, "2");
   const std::string third = RecordOf({true, 5, 6, 6, 1, 0}, "3");
   const std::string all = RecordOf({false, 5, 6, 2, 3, 0}, "3");
-  EXPECT_EQ(MergedRecord(MergedRecord(base, second).Text(), third).Text(), all);
-  EXPECT_EQ(MergedRecord(base, MergedRecord(second, third).Text()).Text(), all);
-  EXPECT_TRUE(MergedRecord(second, third).continues());
-  EXPECT_FALSE(MergedRecord(base, second).continues());
+  EXPECT_EQ(MergedRecord(MergedRecord(base, second).ToString(), third).ToString(), all);
+  EXPECT_EQ(MergedRecord(base, MergedRecord(second, third).ToString()).ToString(), all);
+  EXPECT_TRUE(MergedRecord(second, third).is_delta());
+  EXPECT_FALSE(MergedRecord(base, second).is_delta());
 }
 
 TEST(RecordTest, ASecondMergeOfOneRecordChangesNothing) {
   const std::string base = RecordOf({false, 1, 2, 2, 1, 0}, "1");
   const std::string put = RecordOf({true, 3, 4, 4, 1, 9}, "2");
-  const std::string merged = MergedRecord(base, put).Text();
-  EXPECT_EQ(MergedRecord(merged, put).Text(), merged);
+  const std::string merged = MergedRecord(base, put).ToString();
+  EXPECT_EQ(MergedRecord(merged, put).ToString(), merged);
 }
 
 TEST(RecordTest, OnNothingAKeyIsNew) {
   const std::string put = RecordOf({true, 3, 4, 4, 1, 0}, "2");
-  EXPECT_EQ(MergedRecord({}, put).Text(), RecordOf({false, 3, 4, 4, 1, 0}, "2"));
+  EXPECT_EQ(MergedRecord({}, put).ToString(), RecordOf({false, 3, 4, 4, 1, 0}, "2"));
 }
 
 }  // namespace

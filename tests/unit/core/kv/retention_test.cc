@@ -19,7 +19,7 @@ class RetentionTest : public ::testing::Test {
   static constexpr RetentionPolicy kCompacted{RetentionPolicy::Kind::kCompacted};
 
   RetentionTest() {
-    Add({VersionRequest(kThirdVersion)});
+    Add({MakeVersionRequest(kThirdVersion)});
     Add({Next(Op::kPut, "k", "1")});
     Add({Next(Op::kPut, "k", "2")});
   }
@@ -45,47 +45,47 @@ class RetentionTest : public ::testing::Test {
 };
 
 TEST_F(RetentionTest, APruneAgreesOnThePendingCheckpointAndCompactsThere) {
-  ASSERT_EQ(Add({CheckpointRequest()}), Code::kOk);
+  ASSERT_EQ(Add({MakeCheckpointRequest()}), Code::kOk);
   const Checkpoint taken{4, machine_.applied_hash(), 1000, 3, kThirdVersion};
   EXPECT_EQ(retention().pending, taken);
   Add({Next(Op::kPut, "k", "3")});
   EXPECT_EQ(machine_.compacted(), 0U);
-  ASSERT_EQ(Add({PruneRequest({4, kDigest, 3})}), Code::kOk);
+  ASSERT_EQ(Add({MakePruneRequest({4, kDigest, 3})}), Code::kOk);
   EXPECT_EQ(retention(),
-            (Retention{.gate = 1, .agreed = taken, .digest = kDigest, .agreed_at = 6}));
+            (Retention{.enabled_at = 1, .agreed = taken, .digest = kDigest, .agreed_at = 6}));
   EXPECT_EQ(machine_.compacted(), 3U);
   EXPECT_EQ(machine_.revision(), 4U);
 }
 
 TEST_F(RetentionTest, APruneNeverLowersTheCompaction) {
-  Add({CheckpointRequest()});
+  Add({MakeCheckpointRequest()});
   Add({Next(Op::kPut, "k", "3"), Next(Op::kCompact, "", api::EncodeCompaction(4))});
-  ASSERT_EQ(Add({PruneRequest({4, kDigest, 3})}), Code::kOk);
+  ASSERT_EQ(Add({MakePruneRequest({4, kDigest, 3})}), Code::kOk);
   EXPECT_EQ(machine_.compacted(), 4U);
 }
 
 TEST_F(RetentionTest, StaleAndMalformedRecordsChangeNothing) {
-  EXPECT_EQ(Add({PruneRequest({3, kDigest, 3})}), Code::kUsage) << "none is pending";
-  Add({CheckpointRequest()});
-  Add({CheckpointRequest()});
+  EXPECT_EQ(Add({MakePruneRequest({3, kDigest, 3})}), Code::kUsage) << "none is pending";
+  Add({MakeCheckpointRequest()});
+  Add({MakeCheckpointRequest()});
   const Retention before = retention();
-  EXPECT_EQ(Add({PruneRequest({5, kDigest, 3})}), Code::kUsage) << "it was replaced";
-  EXPECT_EQ(Add({Next(Op::kPut, "k", "3"), CheckpointRequest()}), Code::kUsage) << "not alone";
-  EXPECT_EQ(Add({Next(Op::kRetain, "", RetainRequest(kCompacted).value)}), Code::kUsage);
+  EXPECT_EQ(Add({MakePruneRequest({5, kDigest, 3})}), Code::kUsage) << "it was replaced";
+  EXPECT_EQ(Add({Next(Op::kPut, "k", "3"), MakeCheckpointRequest()}), Code::kUsage) << "not alone";
+  EXPECT_EQ(Add({Next(Op::kRetain, "", MakeRetainRequest(kCompacted).value)}), Code::kUsage);
   for (const Op op : {Op::kRetain, Op::kCheckpoint, Op::kPrune}) {
     EXPECT_EQ(Add({{.op = op, .value = "\x01"}}), Code::kUsage);
   }
   EXPECT_EQ(retention(), before);
-  EXPECT_EQ(Add({PruneRequest({6, kDigest, 3})}), Code::kOk);
-  EXPECT_EQ(Add({PruneRequest({6, {{1}}, 3})}), Code::kUsage) << "it is agreed already";
+  EXPECT_EQ(Add({MakePruneRequest({6, kDigest, 3})}), Code::kOk);
+  EXPECT_EQ(Add({MakePruneRequest({6, {{1}}, 3})}), Code::kUsage) << "it is agreed already";
   EXPECT_EQ(retention().digest, kDigest);
 }
 
 TEST_F(RetentionTest, TheRecordsDoNothingBelowVersionThree) {
   MemoryTable table;
   StateMachine machine(&table, 100);
-  machine.Apply(*chain::Seal(1, {}, 0, {VersionRequest(kSecondVersion)}));
-  for (const Request& record : {RetainRequest(kCompacted), CheckpointRequest()}) {
+  machine.Apply(*chain::Seal(1, {}, 0, {MakeVersionRequest(kSecondVersion)}));
+  for (const Request& record : {MakeRetainRequest(kCompacted), MakeCheckpointRequest()}) {
     const BlockPtr block = chain::Seal(machine.applied() + 1, machine.applied_hash(), 0, {record});
     EXPECT_EQ(machine.Apply(*block).back().code, Code::kUsage);
   }
@@ -93,44 +93,44 @@ TEST_F(RetentionTest, TheRecordsDoNothingBelowVersionThree) {
 }
 
 TEST_F(RetentionTest, RetainAllWithdrawsACheckpointUnlessItWasOrdered) {
-  Add({RetainRequest(kCompacted)});
-  Add({CheckpointRequest()});
-  Add({RetainRequest({})});
-  EXPECT_EQ(Add({PruneRequest({5, kDigest, 3})}), Code::kUsage);
-  Add({CheckpointRequest({.ordered = true})});
-  Add({RetainRequest({})});
-  EXPECT_EQ(Add({PruneRequest({8, kDigest, 3})}), Code::kOk);
+  Add({MakeRetainRequest(kCompacted)});
+  Add({MakeCheckpointRequest()});
+  Add({MakeRetainRequest({})});
+  EXPECT_EQ(Add({MakePruneRequest({5, kDigest, 3})}), Code::kUsage);
+  Add({MakeCheckpointRequest({.forced = true})});
+  Add({MakeRetainRequest({})});
+  EXPECT_EQ(Add({MakePruneRequest({8, kDigest, 3})}), Code::kOk);
   EXPECT_FALSE(retention().ordered);
 }
 
 TEST_F(RetentionTest, ACheckpointKeepsTheHashesOfItsOwnPolicy) {
-  Add({CheckpointRequest({.ordered = true})});
-  Add({RetainRequest({.drop_hashes = true})});
+  Add({MakeCheckpointRequest({.forced = true})});
+  Add({MakeRetainRequest({.drop_hashes = true})});
   EXPECT_EQ(retention().pending.slot, 0U);
-  Add({CheckpointRequest({.ordered = true})});
-  Add({PruneRequest({6, kDigest, 3})});
-  Add({RetainRequest({})});
+  Add({MakeCheckpointRequest({.forced = true})});
+  Add({MakePruneRequest({6, kDigest, 3})});
+  Add({MakeRetainRequest({})});
   EXPECT_EQ(retention().hashes_from, 6U);
 }
 
 TEST_F(RetentionTest, ASkipWithdrawsOnlyACheckpointThatItDoubts) {
-  Add({CheckpointRequest()});
+  Add({MakeCheckpointRequest()});
   Add({Next(Op::kPut, "k", "3")});
-  ASSERT_EQ(Add({SkipRequest(1000, 1)}), Code::kOk);
+  ASSERT_EQ(Add({MakeSkipRequest(1000, 1)}), Code::kOk);
   EXPECT_EQ(retention().pending.slot, 4U);
-  ASSERT_EQ(Add({SkipRequest(2000, 3)}), Code::kOk);
+  ASSERT_EQ(Add({MakeSkipRequest(2000, 3)}), Code::kOk);
   EXPECT_EQ(retention().pending.slot, 0U);
 }
 
 TEST_F(RetentionTest, ASkipDoubtsNoBlockUpToTheAgreedCheckpoint) {
-  Add({CheckpointRequest()});
+  Add({MakeCheckpointRequest()});
   Add({Next(Op::kPut, "k", "3")});
-  Add({PruneRequest({4, kDigest, 3})});
+  Add({MakePruneRequest({4, kDigest, 3})});
   for (Slot slot = 1; slot <= 4; ++slot) {  // as in a state that was loaded from that checkpoint
-    table_.Erase(Effects::RowKey(slot));
+    table_.Erase(EffectsRecorder::RowKey(slot));
   }
-  ASSERT_EQ(Add({SkipRequest(1000, 5)}), Code::kOk);
-  EXPECT_EQ(machine_.skips().all().back().sure, 3U);
+  ASSERT_EQ(Add({MakeSkipRequest(1000, 5)}), Code::kOk);
+  EXPECT_EQ(machine_.skips().all().back().common_until, 3U);
 }
 
 TEST_F(RetentionTest, ADamagedRowIsFoundBeforeItIsLoaded) {

@@ -17,7 +17,7 @@ class SkipsTest : public ::testing::Test {
   static constexpr Revision kJump = 1'800'000'000'000'000;
 
   SkipsTest() {
-    Add({VersionRequest(kSecondVersion)});
+    Add({MakeVersionRequest(kSecondVersion)});
     for (int i = 0; i < 4; ++i) {
       Add({NextPut()});
     }
@@ -34,7 +34,11 @@ class SkipsTest : public ::testing::Test {
     return last;
   }
   static api::RangeCall CallOf(api::View view, Revision revision, std::uint32_t place = 0) {
-    return {.from = "k", .view = view, .revision = revision, .place = place, .goes_on = true};
+    return {.from = "k",
+            .view = view,
+            .revision = revision,
+            .change_offset = place,
+            .is_continuation = true};
   }
   Code CodeOf(api::View view, Revision revision, std::uint32_t place = 0) {
     return history_.Read(CallOf(view, revision, place)).status().code();
@@ -60,30 +64,30 @@ class SkipsTest : public ::testing::Test {
 };
 
 TEST_F(SkipsTest, TheRevisionJumpsNeverFallsAndOutlivesTheMachine) {
-  EXPECT_EQ(Add({SkipRequest(kJump)}).revision, kJump);
+  EXPECT_EQ(Add({MakeSkipRequest(kJump)}).revision, kJump);
   EXPECT_EQ(Add({NextPut()}).revision, kJump + 1);
-  EXPECT_EQ(Add({SkipRequest(3)}).revision, kJump + 2);
+  EXPECT_EQ(Add({MakeSkipRequest(3)}).revision, kJump + 2);
   const Skips loaded(&table_);
   ASSERT_EQ(loaded.all().size(), 2U);
-  EXPECT_EQ(loaded.Over(6)->to, kJump);
+  EXPECT_EQ(loaded.FindCovering(6)->to, kJump);
   for (const Revision real : {Revision{5}, kJump, kJump + 1, kJump + 2}) {
-    EXPECT_EQ(loaded.Over(real), nullptr) << real;
+    EXPECT_EQ(loaded.FindCovering(real), nullptr) << real;
   }
 }
 
 TEST_F(SkipsTest, ASkipBehindAWriteOrBelowTheGateDoesNothing) {
-  EXPECT_EQ(Add({NextPut(), SkipRequest(kJump)}).code, Code::kUsage);
-  EXPECT_EQ(Add({SkipRequest(kJump, 99)}).code, Code::kUsage);
+  EXPECT_EQ(Add({NextPut(), MakeSkipRequest(kJump)}).code, Code::kUsage);
+  EXPECT_EQ(Add({MakeSkipRequest(kJump, 99)}).code, Code::kUsage);
   EXPECT_EQ(machine_.revision(), 6U);
   MemoryTable table;
   StateMachine first(&table, 100);
   first.Apply(*chain::Seal(1, {}, 1000, {NextPut()}));
-  const BlockPtr skip = chain::Seal(2, first.applied_hash(), 1000, {SkipRequest(kJump)});
+  const BlockPtr skip = chain::Seal(2, first.applied_hash(), 1000, {MakeSkipRequest(kJump)});
   EXPECT_EQ(first.Apply(*skip).at(0).code, Code::kUsage);
 }
 
 TEST_F(SkipsTest, ThePastIsReadAcrossTheGap) {
-  Add({SkipRequest(kJump)});
+  Add({MakeSkipRequest(kJump)});
   Add({NextPut()});
   using Revisions = std::vector<Revision>;
   EXPECT_EQ(RevisionsOf(api::View::kChanges, 3), (Revisions{4, 5, kJump + 1}));
@@ -95,11 +99,11 @@ TEST_F(SkipsTest, ThePastIsReadAcrossTheGap) {
 }
 
 TEST_F(SkipsTest, ACallInTheGapIsCompactedThoughItGoesOn) {
-  Add({SkipRequest(kJump)});
+  Add({MakeSkipRequest(kJump)});
   for (const api::View view : {api::View::kAt, api::View::kVersions, api::View::kChanges}) {
     for (const Revision lost : {Revision{6}, kJump - 1}) {
       EXPECT_EQ(CodeOf(view, lost), Code::kCompacted);
-      EXPECT_EQ(FirstReadable(machine_, {}, CallOf(view, lost)), kJump + 1);
+      EXPECT_EQ(FirstReadableRevision(machine_, {}, CallOf(view, lost)), kJump + 1);
     }
   }
   EXPECT_EQ(CodeOf(api::View::kChanges, 5, 1), Code::kCompacted);
@@ -107,7 +111,7 @@ TEST_F(SkipsTest, ACallInTheGapIsCompactedThoughItGoesOn) {
 }
 
 TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
-  Add({SkipRequest(kJump)});
+  Add({MakeSkipRequest(kJump)});
   ++sequence_;
   const Request compact{7, sequence_, sequence_, 0, Op::kCompact, "", api::EncodeCompaction(100)};
   ASSERT_EQ(Add({compact}).code, Code::kOk);
@@ -116,23 +120,24 @@ TEST_F(SkipsTest, ACompactionInTheGapNamesARevisionThatCanBeRead) {
                                                         std::to_string(kJump) +
                                                         ": that is the first one that can be read");
   EXPECT_TRUE(history_.Read({.from = "k", .view = api::View::kAt, .revision = kJump}).ok());
-  EXPECT_EQ(FirstReadable(machine_, {}, call), kJump + 1);
+  EXPECT_EQ(FirstReadableRevision(machine_, {}, call), kJump + 1);
   const api::RangeCall watch{.from = "k", .view = api::View::kChanges, .revision = 2};
   EXPECT_NE(history_.Read(watch).status().message().find(std::to_string(kJump + 1)),
             std::string::npos);
 }
 
 TEST_F(SkipsTest, ACompactionToTheEndOfTheGapNamesARevisionThatCanBeWatched) {
-  Add({SkipRequest(kJump)});
+  Add({MakeSkipRequest(kJump)});
   ++sequence_;
   const Request compact{7, sequence_, sequence_, 0, Op::kCompact, "", api::EncodeCompaction(kJump)};
   ASSERT_EQ(Add({compact}).code, Code::kOk);
-  EXPECT_EQ(FirstReadable(machine_, {}, {.view = api::View::kAt, .revision = 2}), kJump);
-  EXPECT_EQ(FirstReadable(machine_, {}, {.view = api::View::kChanges, .revision = 2}), kJump + 1);
+  EXPECT_EQ(FirstReadableRevision(machine_, {}, {.view = api::View::kAt, .revision = 2}), kJump);
+  EXPECT_EQ(FirstReadableRevision(machine_, {}, {.view = api::View::kChanges, .revision = 2}),
+            kJump + 1);
 }
 
 TEST_F(SkipsTest, AWatchInBlocksThatWereInDoubtIsCompactedAndAReadIsNot) {
-  Add({SkipRequest(kJump, 2)});
+  Add({MakeSkipRequest(kJump, 2)});
   EXPECT_EQ(CodeOf(api::View::kChanges, 3), Code::kOk);
   EXPECT_EQ(CodeOf(api::View::kChanges, 3, 1), Code::kCompacted);
   EXPECT_EQ(CodeOf(api::View::kChanges, 5), Code::kCompacted);

@@ -18,9 +18,9 @@ using api::TxnPut;
 
 class TransactionTest : public ::testing::Test {
  protected:
-  Applied Do(const api::Transaction& transaction) {
+  TransactionOutcome Do(const api::Transaction& transaction) {
     const Request request;
-    Effects effects(&table_);
+    EffectsRecorder effects(&table_);
     KeyBudget whole;
     TransactionRun run(transaction, {&request,
                                      0,
@@ -31,7 +31,7 @@ class TransactionTest : public ::testing::Test {
                                      &store_,
                                      &leases_,
                                      &effects});
-    Applied applied = run.Continue(&whole).value();
+    TransactionOutcome applied = run.Continue(&whole).value();
     revision_ += applied.changed ? 1 : 0;
     return applied;
   }
@@ -54,17 +54,17 @@ TEST_F(TransactionTest, RunsOneBranchAsAWhole) {
   const api::Transaction once{.compares = {api::RevisionIs("lock", 0)},
                               .then = {TxnPut{.key = "lock", .value = "mine"}},
                               .otherwise = {TxnGet{.keys = {"lock", {}}}}};
-  const Applied first = Do(once);
+  const TransactionOutcome first = Do(once);
   EXPECT_EQ(first.code, Code::kOk);
   EXPECT_TRUE(first.changed && first.result.succeeded);
-  const Applied second = Do(once);
+  const TransactionOutcome second = Do(once);
   EXPECT_EQ(second.code, Code::kConditionFailed);
   EXPECT_FALSE(second.changed || second.result.succeeded);
   EXPECT_EQ(second.result.parts.at(0).entries.at(0), (Entry{"lock", "mine", 9, 2, 2, 1, 0}));
 }
 
 TEST_F(TransactionTest, OperationsSeeThoseBeforeThem) {
-  const Applied applied =
+  const TransactionOutcome applied =
       Do({.then = {TxnPut{.key = "a", .value = "1"}, TxnGet{.keys = {"a", {}}},
                    TxnDelete{.keys = {"a", {}}, .previous = true}, TxnGet{.keys = {"a", {}}}}});
   ASSERT_EQ(applied.result.parts.size(), 4U);
@@ -77,7 +77,8 @@ TEST_F(TransactionTest, AllComparisonsComeBeforeAllOperations) {
   const api::Transaction within{.compares = {api::RevisionIs("a", 0)},
                                 .then = {TxnPut{.key = "b", .value = "1"}},
                                 .otherwise = {TxnPut{.key = "b", .value = "2"}}};
-  const Applied applied = Do({.then = {TxnPut{.key = "a"}, within, TxnGet{.keys = {"b", {}}}}});
+  const TransactionOutcome applied =
+      Do({.then = {TxnPut{.key = "a"}, within, TxnGet{.keys = {"b", {}}}}});
   ASSERT_EQ(applied.result.parts.size(), 4U);
   EXPECT_EQ(applied.result.parts[1].count, 1U) << "its comparison held";
   EXPECT_EQ(applied.result.parts[3].entries.at(0).value, "1");
@@ -117,7 +118,7 @@ TEST_F(TransactionTest, ARangeWithTooManyKeysChangesNothing) {
             Code::kTooLarge);
   EXPECT_FALSE(store_.Get("x").has_value());
   store_.Delete("key0");
-  const Applied deleted = Do({.then = {TxnDelete{.keys = all}}});
+  const TransactionOutcome deleted = Do({.then = {TxnDelete{.keys = all}}});
   EXPECT_EQ(deleted.code, Code::kOk);
   EXPECT_EQ(deleted.result.parts.at(0).count, kMaxTxnKeys);
 }
@@ -125,7 +126,8 @@ TEST_F(TransactionTest, ARangeWithTooManyKeysChangesNothing) {
 TEST_F(TransactionTest, ResultsAreBoundedAndSaySo) {
   store_.Put("large", std::string(kMaxValueBytes, 'x'), 0, {1, ++revision_});
   store_.Put("small", "x", 0, {1, ++revision_});
-  const Applied applied = Do({.then = {TxnGet{.keys = {"", ""}}, TxnGet{.keys = {"small", {}}}}});
+  const TransactionOutcome applied =
+      Do({.then = {TxnGet{.keys = {"", ""}}, TxnGet{.keys = {"small", {}}}}});
   EXPECT_EQ(applied.result.parts.at(0).entries.size(), 1U);
   EXPECT_TRUE(applied.result.parts.at(0).more);
   EXPECT_EQ(applied.result.parts.at(0).count, 2U);
@@ -159,19 +161,19 @@ TEST_F(TransactionTest, DoesWhatTheModelDoes) {
       const Revision before = model.revision();
       const StoreModel::Answer expected = model.Apply(request, slot);
       const Skips skips(&table);
-      Effects effects(&table);
+      EffectsRecorder effects(&table);
       KeyBudget whole;
-      const Applied applied = TransactionRun(transaction, {&request,
-                                                           0,
-                                                           {slot, before + 1},
-                                                           0,
-                                                           /*is_first_version=*/true,
-                                                           &skips,
-                                                           &store,
-                                                           &leases,
-                                                           &effects})
-                                  .Continue(&whole)
-                                  .value();
+      const TransactionOutcome applied = TransactionRun(transaction, {&request,
+                                                                      0,
+                                                                      {slot, before + 1},
+                                                                      0,
+                                                                      /*is_first_version=*/true,
+                                                                      &skips,
+                                                                      &store,
+                                                                      &leases,
+                                                                      &effects})
+                                             .Continue(&whole)
+                                             .value();
       ASSERT_EQ(applied.result, expected.result) << "seed " << seed << ", slot " << slot;
       ASSERT_EQ(applied.code, expected.code);
       ASSERT_EQ(applied.changed, expected.revision > before);
@@ -185,7 +187,8 @@ TEST_F(TransactionTest, DoesWhatTheModelDoes) {
 
 TEST_F(TransactionTest, ADeleteTakesAlsoTheKeysThatTheTransactionHasPut) {
   Fill(kMaxTxnKeys);
-  const Applied applied = Do({.then = {TxnPut{.key = "a"}, TxnDelete{.keys = {"", ""}}}});
+  const TransactionOutcome applied =
+      Do({.then = {TxnPut{.key = "a"}, TxnDelete{.keys = {"", ""}}}});
   EXPECT_EQ(applied.result.parts.at(1).count, kMaxTxnKeys + 1);
 }
 
@@ -194,7 +197,7 @@ TEST_F(TransactionTest, ADeleteTakesAlsoTheBytesThatTheTransactionHasPut) {
   for (int i = 0; i < 16; ++i) {
     store_.Put("key" + std::to_string(i), large, 0, {1, ++revision_});
   }
-  const Applied applied =
+  const TransactionOutcome applied =
       Do({.then = {TxnPut{.key = "a", .value = large}, TxnDelete{.keys = {"", ""}}}});
   EXPECT_EQ(applied.result.parts.at(1).count, 17U);
 }
@@ -213,7 +216,7 @@ TEST_F(TransactionTest, ADeleteOfVersionOneReplaysAsItWasApplied) {
 TEST_F(TransactionTest, GetsHaveALimitOfTheirOwnWhateverIsDeleted) {
   Fill(3'000);
   const TxnGet count{.keys = {"", ""}, .count_only = true};
-  const Applied applied =
+  const TransactionOutcome applied =
       Do({.then = {count, TxnDelete{.keys = {"absent", {}}}, count, TxnDelete{.keys = {"", ""}}}});
   EXPECT_EQ(applied.result.parts.at(0), (api::TxnPart{3'000, false}));
   EXPECT_EQ(applied.result.parts.at(2), (api::TxnPart{kMaxTxnKeys - 3'000, true}));
@@ -227,14 +230,15 @@ TEST_F(TransactionTest, AtTheSecondVersionOnlyDeletesHaveNoLimit) {
   EXPECT_EQ(
       Do({.compares = {{all, Compare::Field::kVersion, Compare::Relation::kEqual, {}, 1}}}).code,
       Code::kTooLarge);
-  const Applied applied =
-      Do({.then = {TxnGet{.keys = all, .count_only = true}, TxnDelete{all}}, .cuts_deletes = true});
+  const TransactionOutcome applied =
+      Do({.then = {TxnGet{.keys = all, .count_only = true}, TxnDelete{all}},
+          .truncates_deletes = true});
   EXPECT_EQ(applied.result.parts,
             (std::vector<api::TxnPart>{{kMaxTxnKeys, true}, {kMaxTxnKeys + 1}}));
 }
 
 TEST_F(TransactionTest, ASkippedRevisionCannotBeRead) {
-  skips_.Add({.slot = 5, .sure = 3, .from = 3, .to = revision_ = 100});
+  skips_.Add({.slot = 5, .common_until = 3, .from = 3, .to = revision_ = 100});
   const auto read = [this](Revision at) {
     return Do({.then = {TxnGet{.keys = {"a", {}}, .revision = at}}}).code;
   };

@@ -47,7 +47,7 @@ TEST_F(UndoLogTest, RewindsTheStoreToEachRevisionThatItReaches) {
     Apply(random.Next());
     past[machine_.revision()] = EntriesOf(table_);
     for (const auto& [revision, entries] : past) {
-      std::optional<UndoLog::Changed> changed = log().ChangedSince(revision);
+      std::optional<UndoLog::UndoMap> changed = log().ChangedSince(revision);
       ++(changed ? rewound : missed);
       ASSERT_TRUE(!changed || EntriesOf(RewoundTable(&table_, *std::move(changed))) == entries)
           << "revision " << revision << " from " << machine_.revision();
@@ -65,7 +65,7 @@ TEST_F(UndoLogTest, KnowsWhatAPutHasReplaced) {
   EXPECT_EQ(log().Find(3, "kk", false), nullptr) << "it was no delete";
   const UndoLog::Undo* const put = log().Find(3, "kk", true);
   ASSERT_NE(put, nullptr);
-  EXPECT_EQ(EntryBefore(*put).value, "1");
+  EXPECT_EQ(PreviousEntry(*put).value, "1");
   EXPECT_EQ(put->AgeAfterPut().created, 2U);
   EXPECT_EQ(put->AgeAfterPut().version, 2U);
 }

@@ -71,11 +71,12 @@ inline std::vector<Member> VotersAs(const std::vector<NodeId>& ids) {
 
 /// Genesis, and a block 1 that forms a cluster of these voters at version 4.
 inline std::vector<BlockPtr> ChainWithTable(const std::vector<NodeId>& ids = {1, 2, 3}) {
-  const Members first{.all = VotersAs(ids)};
+  const Members first{.entries = VotersAs(ids)};
   const BlockPtr genesis = Genesis();
-  return {genesis, chain::Seal(1, genesis->hash, 1000,
-                               {MakeFormRequest(first.incarnations()),
-                                VersionRequest(kFourthVersion), MembersRequest({0, first.all})})};
+  return {genesis,
+          chain::Seal(1, genesis->hash, 1000,
+                      {MakeFormRequest(first.incarnations()), MakeVersionRequest(kFourthVersion),
+                       MakeMembersRequest({0, first.entries})})};
 }
 
 inline Members TableAfter(const std::vector<BlockPtr>& chain) {
@@ -89,8 +90,9 @@ inline Members TableAfter(const std::vector<BlockPtr>& chain) {
 /// `base` and one more block, with this table of members (R12).
 inline std::vector<BlockPtr> Regroup(std::vector<BlockPtr> base, std::vector<Member> all) {
   const Slot slot = base.back()->slot() + 1;
-  base.push_back(chain::Seal(slot, base.back()->hash, 1000 + slot,
-                             {MembersRequest({TableAfter(base).changed, std::move(all)})}));
+  base.push_back(
+      chain::Seal(slot, base.back()->hash, 1000 + slot,
+                  {MakeMembersRequest({TableAfter(base).changed_slot, std::move(all)})}));
   return base;
 }
 
@@ -121,7 +123,7 @@ inline std::vector<BlockPtr> Part(const std::vector<BlockPtr>& chain, Slot first
 
 /// A log of the whole chain of which everything up to `decided` is decided.
 inline Log LogOf(const std::vector<BlockPtr>& chain, Slot decided) {
-  Log log({chain.front()}, 0, Founders({1, 2, 3}));
+  Log log({chain.front()}, 0, InitialMembers({1, 2, 3}));
   for (std::size_t i = 1; i < chain.size(); ++i) {
     log.Append(chain[i]);
   }
@@ -131,7 +133,7 @@ inline Log LogOf(const std::vector<BlockPtr>& chain, Slot decided) {
 
 /// A log that no longer has the blocks before `first` in memory.
 inline Log LogFrom(const std::vector<BlockPtr>& chain, Slot first, Slot decided) {
-  return {Part(chain, first, chain.back()->slot()), decided, VotersOf(Roster(3))};
+  return {Part(chain, first, chain.back()->slot()), decided, MembersFromIncarnations(Roster(3))};
 }
 
 /// The leader's whole log, for a follower that has decided `known`.

@@ -92,8 +92,8 @@ TEST_F(ElectionTest, AContentNeighbourIsSeen) {
 
 // R12
 TEST_F(ElectionTest, OnlyVotersCountAndAreDeferredTo) {
-  Members table{.all = VotersAs({1, 2, 3})};
-  table.all.push_back(EntryAs(4, MemberRole::kLearner));
+  Members table{.entries = VotersAs({1, 2, 3})};
+  table.entries.push_back(EntryAs(4, MemberRole::kLearner));
   Hear(4, Follower(5));
   Hear(5, Follower(5));
   EXPECT_EQ(election.LinkedCount(now), 3U);

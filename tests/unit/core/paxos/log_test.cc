@@ -112,8 +112,8 @@ TEST(LogTest, TheTableFollowsTheDecidedSlot) {
   Log log = LogOf(chain, 1);
   const std::uint64_t before = log.changes();
   EXPECT_TRUE(log.HasUndecidedChange());
-  EXPECT_EQ(log.members().all, VotersAs({1, 2, 3}));
-  EXPECT_EQ(log.MembersAt(2).all, VotersAs({1, 2}));
+  EXPECT_EQ(log.members().entries, VotersAs({1, 2, 3}));
+  EXPECT_EQ(log.MembersAt(2).entries, VotersAs({1, 2}));
   EXPECT_TRUE(log.Decide(2)) << "it must be durable at once";
   EXPECT_EQ(log.members(), TableAfter(chain));
   EXPECT_GT(log.changes(), before);

@@ -11,37 +11,37 @@ constexpr Micros kLongest = 1'000;
 
 TEST(BatchDelayTest, WaitsForAsManyAsWereUnderWay) {
   BatchDelay batch_delay;
-  batch_delay.Decided(3);
+  batch_delay.OnDecided(3);
   batch_delay.Advance(0);
-  EXPECT_TRUE(batch_delay.Holds(1));
-  EXPECT_TRUE(batch_delay.Holds(2));
-  EXPECT_FALSE(batch_delay.Holds(3));
+  EXPECT_TRUE(batch_delay.ShouldWait(1));
+  EXPECT_TRUE(batch_delay.ShouldWait(2));
+  EXPECT_FALSE(batch_delay.ShouldWait(3));
 }
 
 TEST(BatchDelayTest, OneThatIsAloneWaitsForNobody) {
   BatchDelay batch_delay;
-  batch_delay.Decided(1);
+  batch_delay.OnDecided(1);
   batch_delay.Advance(0);
-  EXPECT_FALSE(batch_delay.Holds(1));
+  EXPECT_FALSE(batch_delay.ShouldWait(1));
 }
 
 TEST(BatchDelayTest, ABlockThatIsLargeEnoughWaitsForNobody) {
   BatchDelay batch_delay;
-  batch_delay.Decided(100'000);
+  batch_delay.OnDecided(100'000);
   batch_delay.Advance(0);
-  EXPECT_FALSE(batch_delay.Holds(64));
+  EXPECT_FALSE(batch_delay.ShouldWait(64));
 }
 
 // The disk may have taken long: the wait begins when the answers are sent.
 TEST(BatchDelayTest, WaitsNotLongFromTheTurnAfterTheDecisionOn) {
   BatchDelay batch_delay;
   batch_delay.Advance(0);
-  batch_delay.Decided(2);
+  batch_delay.OnDecided(2);
   batch_delay.Advance(50'000);
   batch_delay.Advance(50'000 + kLongest - 1);
-  EXPECT_TRUE(batch_delay.Holds(1));
+  EXPECT_TRUE(batch_delay.ShouldWait(1));
   batch_delay.Advance(50'000 + kLongest);
-  EXPECT_FALSE(batch_delay.Holds(1));
+  EXPECT_FALSE(batch_delay.ShouldWait(1));
 }
 
 // Three clients, two of which never come back.
@@ -50,26 +50,26 @@ TEST(BatchDelayTest, TriesEverMoreRarelyWhileItIsInVain) {
   std::vector<int> tries;
   Micros now = 0;
   for (int decision = 0; decision < 1'000; ++decision) {
-    batch_delay.Decided(3);
+    batch_delay.OnDecided(3);
     batch_delay.Advance(now);
-    if (batch_delay.Holds(1)) {
+    if (batch_delay.ShouldWait(1)) {
       tries.push_back(decision);
     }
     batch_delay.Advance(now += kLongest);
-    batch_delay.Seal(1);
+    batch_delay.OnSeal(1);
   }
   EXPECT_EQ(tries, (std::vector<int>{0, 2, 6, 14, 30, 62, 126, 254, 510, 766}));
   // Once a wait has gathered half of them, every block waits again.
   for (int decision = 0; decision < 1'000; ++decision) {
-    batch_delay.Decided(3);
+    batch_delay.OnDecided(3);
     batch_delay.Advance(now += kLongest);
-    batch_delay.Seal(2);
+    batch_delay.OnSeal(2);
   }
   for (int decision = 0; decision < 3; ++decision) {
-    batch_delay.Decided(3);
+    batch_delay.OnDecided(3);
     batch_delay.Advance(now);
-    EXPECT_TRUE(batch_delay.Holds(1));
-    batch_delay.Seal(2);
+    EXPECT_TRUE(batch_delay.ShouldWait(1));
+    batch_delay.OnSeal(2);
   }
 }
 
@@ -82,9 +82,9 @@ int BlocksOf(int requests, Micros interval) {
   for (Micros now = 0; now < requests * interval; ++now) {
     batch_delay.Advance(now);
     queued += now % interval == 0 ? 1 : 0;
-    if (queued > 0 && !batch_delay.Holds(queued)) {
-      batch_delay.Seal(queued);
-      batch_delay.Decided(1);
+    if (queued > 0 && !batch_delay.ShouldWait(queued)) {
+      batch_delay.OnSeal(queued);
+      batch_delay.OnDecided(1);
       queued = 0;
       ++blocks;
     }
@@ -103,11 +103,11 @@ TEST(BatchDelayTest, ASingleFastClientHardlyWaits) {
   Micros now = 0;
   for (int request = 0; request < 10'000; ++request) {
     batch_delay.Advance(now += kLongest / 4);
-    if (batch_delay.Holds(1)) {
+    if (batch_delay.ShouldWait(1)) {
       batch_delay.Advance(now += kLongest);
     }
-    batch_delay.Seal(1);
-    batch_delay.Decided(1);
+    batch_delay.OnSeal(1);
+    batch_delay.OnDecided(1);
   }
   EXPECT_LT(now, 10'000 * kLongest / 4 * 11 / 10);
 }

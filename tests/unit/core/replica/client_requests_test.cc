@@ -30,7 +30,7 @@ class ClientRequestsTest : public ::testing::Test {
 
   OneCore node_;
   Disks disks_{node_.core};
-  ClientRequests requests_{node_.core, disks_, [] { return api::Situation(); }};
+  ClientRequests requests_{node_.core, disks_, [] { return api::NodeCondition(); }};
 };
 
 using Tokens = std::vector<Token>;
@@ -38,13 +38,13 @@ using Tokens = std::vector<Token>;
 TEST_F(ClientRequestsTest, AWriteWaitsForALeaderAndGoesToEachThatFollows) {
   requests_.Submit(5, PutOf(kClient, 1));
   EXPECT_FALSE(requests_.empty());
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   EXPECT_EQ(TakeWritesTo(2), Tokens{5});
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   EXPECT_EQ(TakeWritesTo(2), Tokens{}) << "it has it already";
-  requests_.Follow(2, BallotOf(7, 2));
+  requests_.FollowLeader(2, BallotOf(7, 2));
   EXPECT_EQ(TakeWritesTo(2), Tokens{5}) << "it may have lost it between its two ballots";
-  requests_.Follow(3, BallotOf(8, 3));
+  requests_.FollowLeader(3, BallotOf(8, 3));
   EXPECT_EQ(TakeWritesTo(3), Tokens{5});
   requests_.OnForwardAnswer({5, {Code::kOk, "", 4, "", 3}});
   EXPECT_EQ(TakeAnswers().at(5).slot, 4U);
@@ -52,12 +52,12 @@ TEST_F(ClientRequestsTest, AWriteWaitsForALeaderAndGoesToEachThatFollows) {
 }
 
 TEST_F(ClientRequestsTest, ARepeatedWriteGoesToEachLeaderOnceAndSharesItsAnswer) {
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   requests_.Submit(5, PutOf(kClient, 1));
   requests_.Submit(6, PutOf(kClient, 1));
   requests_.Submit(7, PutOf(kClient, 1, "another key"));
   EXPECT_EQ(TakeWritesTo(2), (Tokens{5, 7}));
-  requests_.Follow(3, BallotOf(8, 3));
+  requests_.FollowLeader(3, BallotOf(8, 3));
   EXPECT_EQ(TakeWritesTo(3), (Tokens{5, 7}));
   requests_.OnForwardAnswer({5, {Code::kOk, "", 4, "", 3}});
   const auto answers = TakeAnswers();
@@ -66,14 +66,14 @@ TEST_F(ClientRequestsTest, ARepeatedWriteGoesToEachLeaderOnceAndSharesItsAnswer)
 }
 
 TEST_F(ClientRequestsTest, ARepeatedWriteIsForwardedWhenTheFirstOneHasExpired) {
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   requests_.Submit(5, PutOf(kClient, 1));
   node_->now += node_->options.timing.expire / 2;
   requests_.Submit(6, PutOf(kClient, 1));
   node_->now += node_->options.timing.expire / 2;
-  requests_.GiveUpWaiting();
+  requests_.ExpireWaiting();
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kUnknownOutcome);
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   EXPECT_EQ(TakeWritesTo(2), (Tokens{5, 6}));
 }
 
@@ -87,37 +87,37 @@ TEST_F(ClientRequestsTest, AWrongRequestIsAnsweredAtOnce) {
 }
 
 TEST_F(ClientRequestsTest, WhatALeaderHandsBackIsTriedAgain) {
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   requests_.Submit(5, PutOf(kClient, 1));
   EXPECT_EQ(TakeWritesTo(2), Tokens{5});
   requests_.OnForwardAnswer({5, {Code::kUnavailable, "node 2 does not lead", 0, "", 0}});
   EXPECT_TRUE(TakeAnswers().empty());
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   EXPECT_EQ(TakeWritesTo(2), Tokens{5});
 }
 
 TEST_F(ClientRequestsTest, ARefusalByOneLeaderSettlesNothingThatAnotherOneHasToo) {
   const ForwardAnswer full{5, {Code::kFull, "no room", 0, "", 3}};
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   requests_.Submit(5, PutOf(kClient, 1));
   requests_.OnForwardAnswer(full);
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kFull);
   requests_.Submit(5, PutOf(kClient, 2));
-  requests_.Follow(3, BallotOf(7, 3));
+  requests_.FollowLeader(3, BallotOf(7, 3));
   requests_.OnForwardAnswer(full);
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kUnknownOutcome);
 }
 
 TEST_F(ClientRequestsTest, WhatWasGivenUpIsSurelyNotAppliedUnlessItWasOnItsWay) {
-  requests_.Follow(2, BallotOf(6, 2));
+  requests_.FollowLeader(2, BallotOf(6, 2));
   requests_.Submit(5, PutOf(kClient, 1));
   requests_.Read(6, "key", {});
-  requests_.Follow(0, {});
+  requests_.FollowLeader(0, {});
   requests_.Submit(7, PutOf(kClient, 2));
-  requests_.GiveUpWaiting();
+  requests_.ExpireWaiting();
   EXPECT_TRUE(TakeAnswers().empty());
   node_->now += node_->options.timing.park;
-  requests_.GiveUpWaiting();
+  requests_.ExpireWaiting();
   auto answers = TakeAnswers();
   EXPECT_EQ(answers[5].code, Code::kUnknownOutcome);
   EXPECT_EQ(answers[6].code, Code::kUnavailable);
@@ -129,10 +129,10 @@ TEST_F(ClientRequestsTest, ALeaderPutsARequestIntoOneBlockAndTellsAllWhoSentIt) 
   node_.Lead();
   requests_.OnForwardWrite(2, {9, PutOf(kClient, 1)});
   requests_.OnForwardWrite(3, {4, PutOf(kClient, 1)});  // The client has also asked node 3.
-  ASSERT_TRUE(requests_.queued());
+  ASSERT_TRUE(requests_.HasQueuedWrites());
   const std::vector<Request> batch = requests_.TakeBatch(4);
   ASSERT_EQ(batch.size(), 1U);
-  EXPECT_FALSE(requests_.queued());
+  EXPECT_FALSE(requests_.HasQueuedWrites());
   const BlockPtr block = chain::Seal(4, node_->log().tip_hash(), 2000, batch);
   requests_.OnApplied(*block, {{Code::kOk, 4}});
   for (const auto& [node, token] : {std::pair<NodeId, Token>(2, 9), {3, 4}}) {
@@ -148,11 +148,11 @@ TEST_F(ClientRequestsTest, WhereKeysAreRequiredNoWriteWithoutAnAuthorEntersTheCh
   requests_.RequireAuthors(true);
   Request put = PutOf(kClient, 1);
   requests_.OnForwardWrite(2, {9, put});
-  EXPECT_FALSE(requests_.queued());
+  EXPECT_FALSE(requests_.HasQueuedWrites());
   EXPECT_EQ(node_.TakeSaid<ForwardAnswer>(2).at(0).answer.code, Code::kDenied);
   put.author.bytes[0] = 1;
   requests_.OnForwardWrite(2, {10, put});
-  EXPECT_TRUE(requests_.queued());
+  EXPECT_TRUE(requests_.HasQueuedWrites());
 }
 
 TEST_F(ClientRequestsTest, WhoLeadsNoMoreHandsBackWhatIsInNoBlock) {
@@ -180,11 +180,11 @@ TEST_F(ClientRequestsTest, AReadIsAnsweredWhenAQuorumHasSpokenAndItsNodeTakesAns
   requests_.ServeReads();
   EXPECT_TRUE(node_.TakeSaid<ForwardAnswer>(2).empty());
   requests_.reads().EndRound();
-  requests_.SetAnswerRoom(2, 0);
+  requests_.SetAnswerCapacity(2, 0);
   EXPECT_FALSE(requests_.HasReadyRead());
   requests_.ServeReads();
   EXPECT_TRUE(node_.TakeSaid<ForwardAnswer>(2).empty());
-  requests_.SetAnswerRoom(2, 1000);
+  requests_.SetAnswerCapacity(2, 1000);
   EXPECT_TRUE(requests_.HasReadyRead());
   requests_.ServeReads();
   const auto answers = node_.TakeSaid<ForwardAnswer>(2);
@@ -196,7 +196,7 @@ TEST_F(ClientRequestsTest, AReadIsAnsweredWhenAQuorumHasSpokenAndItsNodeTakesAns
 TEST_F(ClientRequestsTest, AWriteOfTheChainIsAnsweredFromItsSession) {
   node_.Lead();
   requests_.OnForwardWrite(2, {9, PutOf(7, 3)});  // Block 3 contains it (chain_builder.h).
-  EXPECT_FALSE(requests_.queued());
+  EXPECT_FALSE(requests_.HasQueuedWrites());
   const auto answers = node_.TakeSaid<ForwardAnswer>(2);
   ASSERT_EQ(answers.size(), 1U);
   EXPECT_EQ(answers[0].answer.slot, 3U);
@@ -205,7 +205,7 @@ TEST_F(ClientRequestsTest, AWriteOfTheChainIsAnsweredFromItsSession) {
 TEST(ClientRequestsDeathTest, ABlockHasRequestsAndEachHasAnOutcome) {
   OneCore node;
   const Disks disks(node.core);
-  ClientRequests requests(node.core, disks, [] { return api::Situation(); });
+  ClientRequests requests(node.core, disks, [] { return api::NodeCondition(); });
   EXPECT_DEATH((void)requests.TakeBatch(4), "a block has requests");
   EXPECT_DEATH(requests.OnApplied(*paxos::Chain(2)[2], {}), "each request has an outcome");
 }

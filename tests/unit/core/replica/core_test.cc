@@ -12,20 +12,20 @@ using Nodes = std::vector<NodeId>;
 TEST(CoreTest, WhoIsNotHeardIsMissingAndWhoForgotHasNoVote) {
   OneCore node;
   node.HearLife(3, 77);
-  EXPECT_EQ(node->Missing(), Nodes{2});
+  EXPECT_EQ(node->MissingVoters(), Nodes{2});
   EXPECT_FALSE(node->HasLinkedQuorum());
   node.Hear(2);
-  EXPECT_EQ(node->Missing(), Nodes{});
-  EXPECT_EQ(node->Forgetful(), Nodes{3});
+  EXPECT_EQ(node->MissingVoters(), Nodes{});
+  EXPECT_EQ(node->VotersToReadmit(), Nodes{3});
   EXPECT_TRUE(node->HasLinkedQuorum());
 }
 
 TEST(CoreTest, ItsGoalIsWhatTheNodesKnowThatAreLinkedWithIt) {
   OneCore node;
-  EXPECT_EQ(node->GoalSlot(), 0U);
+  EXPECT_EQ(node->MaxPeerDecided(), 0U);
   node.Hear(2, Words(9, 7));
   node->election.OnHeartbeat(3, LifeOf(3), Words(9, 9), node->now);  // It does not hear node 1.
-  EXPECT_EQ(node->GoalSlot(), 7U);
+  EXPECT_EQ(node->MaxPeerDecided(), 7U);
 }
 
 TEST(CoreTest, AMemberThatHasLostItsChainMustNotFormAnotherCluster) {
@@ -39,9 +39,9 @@ TEST(CoreTest, AMemberThatHasLostItsChainMustNotFormAnotherCluster) {
 TEST(CoreTest, WithoutABlockItIsBesideTheClusterOfThoseThatHaveSome) {
   OneCore node({.chain = paxos::Chain(0), .decided = 0});
   node.Hear(2);
-  EXPECT_FALSE(node->BesideACluster());
+  EXPECT_FALSE(node->MissedForming());
   node.Hear(2, Words(4, 4));
-  EXPECT_TRUE(node->BesideACluster());
+  EXPECT_TRUE(node->MissedForming());
 }
 
 TEST(CoreTest, BlockTimeIsTheTimeOfDayAndGoesOnSlowlyWhereTheChainIsAhead) {
@@ -50,7 +50,7 @@ TEST(CoreTest, BlockTimeIsTheTimeOfDayAndGoesOnSlowlyWhereTheChainIsAhead) {
   node->wall = newest + 500;
   EXPECT_EQ(node->BlockTime(), newest + 500);
   node->wall = newest - 1;
-  node->paced_at = node->now;
+  node->last_block_at = node->now;
   EXPECT_EQ(node->BlockTime(), newest);
   node->now += 100;
   EXPECT_EQ(node->BlockTime(), newest + 50);
@@ -80,10 +80,10 @@ TEST(CoreTest, OnlyWhatIsSentEarlyLeavesBeforeTheWrite) {
 
 TEST(CoreDeathTest, StateAndLedgerStandWhereTheHeadSays) {
   OneCore node;
-  const auto core_of = [&](const Recovered& recovered) {
+  const auto core_of = [&](const RecoveredState& recovered) {
     return Core(node->options, recovered, &node.machine, 0).now;
   };
-  Recovered recovered = node.recovered;
+  RecoveredState recovered = node.recovered;
   recovered.head.decided = 2;
   recovered.blocks = paxos::Part(paxos::Chain(3), 2, 3);
   EXPECT_DEATH(core_of(recovered), "the state is the chain up to what is known as decided");

@@ -9,7 +9,7 @@ namespace {
 
 TEST(HeadVersionAfter, RisesWithNewAndRepairedBlocksAndNeverFalls) {
   const BlockPtr plain = chain::Seal(2, {}, 0, {{.client = 1, .sequence = 1, .key = "k"}});
-  const BlockPtr gate = chain::Seal(2, {}, 0, {VersionRequest(kSecondVersion)});
+  const BlockPtr gate = chain::Seal(2, {}, 0, {MakeVersionRequest(kSecondVersion)});
   const auto after = [](std::vector<BlockPtr> blocks, std::vector<BlockPtr> repaired,
                         ClusterVersion before) {
     LedgerWrite write;

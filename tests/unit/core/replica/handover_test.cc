@@ -102,11 +102,11 @@ TEST_F(HandoverTest, AFollowerStandsOnlyForThePresentOfferOfItsLeader) {
   node_.Hear(3, paxos::TakeOver{BallotOf(ballot.round - 1, 3), node_.Tip()});
   node_.Hear(3, paxos::TakeOver{ballot, node_.Tip() - 1});
   node_.Hear(2, paxos::TakeOver{ballot, node_.Tip()});
-  node_->SetRoom(Room::kReserve);
+  node_->SetRoom(DiskSpace::kReserveOnly);
   node_.Hear(3, paxos::TakeOver{ballot, node_.Tip()});
   node_.Turns();
   EXPECT_TRUE(node_.Said<paxos::Prepare>().empty());
-  node_->SetRoom(Room::kFree);
+  node_->SetRoom(DiskSpace::kAvailable);
   for (int copy = 0; copy < 2; ++copy) {
     node_.Hear(3, paxos::TakeOver{ballot, node_.Tip()});
     node_.Turns();

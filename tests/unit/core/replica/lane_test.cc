@@ -36,10 +36,10 @@ TEST(LaneTest, WhatIsLargeGoesWithTheBlocks) {
 }
 
 TEST(LaneTest, WhatAClientWaitsForIsNotDropped) {
-  EXPECT_TRUE(IsSaidAgain(paxos::Accept{}));
-  EXPECT_FALSE(IsSaidAgain(ForwardWrite{}));
-  EXPECT_FALSE(IsSaidAgain(ForwardRead{}));
-  EXPECT_FALSE(IsSaidAgain(ForwardAnswer{}));
+  EXPECT_TRUE(IsRetransmitted(paxos::Accept{}));
+  EXPECT_FALSE(IsRetransmitted(ForwardWrite{}));
+  EXPECT_FALSE(IsRetransmitted(ForwardRead{}));
+  EXPECT_FALSE(IsRetransmitted(ForwardAnswer{}));
 }
 
 }  // namespace

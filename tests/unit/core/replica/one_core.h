@@ -68,7 +68,7 @@ class OneCore {
 
   kv::MemoryTable table;
   kv::StateMachine machine{&table, 100};
-  Recovered recovered;
+  RecoveredState recovered;
   Core core;
 
  private:
@@ -77,7 +77,7 @@ class OneCore {
     options.was_member = made.was_member;
     return options;
   }
-  static Recovered RecoveredOf(const Made& made, kv::StateMachine* machine) {
+  static RecoveredState RecoveredOf(const Made& made, kv::StateMachine* machine) {
     for (Slot slot = 1; slot <= made.decided; ++slot) {
       machine->Apply(*made.chain[slot]);
     }

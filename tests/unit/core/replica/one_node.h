@@ -37,7 +37,7 @@ class OneNode {
     std::vector<HeldFile> files{};
     std::uint64_t block_bytes = 0;
     std::uint64_t checkpoint_bytes = Options{}.checkpoint_bytes;
-    Micros base_patience = Options{}.base_patience;
+    Micros base_patience = Options{}.base_move_timeout;
     ClusterVersion floor =
         kFirstVersion;  ///< The version of the default chain, so it is not raised.
   };
@@ -233,13 +233,13 @@ class OneNode {
     Options options = DefaultOptions(made.self, LifeOf(made.self), nodes, 1);
     options.max_slots_in_flight = made.slots_in_flight;
     options.was_member = made.was_member;
-    options.key = made.key;
+    options.signer_key = made.key;
     options.floor = made.floor;
     options.checkpoint_bytes = made.checkpoint_bytes;
-    options.base_patience = made.base_patience;
+    options.base_move_timeout = made.base_patience;
     return options;
   }
-  static Recovered RecoveredOf(const Made& made, kv::StateMachine* machine) {
+  static RecoveredState RecoveredOf(const Made& made, kv::StateMachine* machine) {
     for (Slot slot = 1; slot <= made.decided; ++slot) {
       machine->Apply(*made.chain[slot]);
     }

@@ -130,18 +130,18 @@ TEST(QueueLoadTest, OneAuthorFillsHalfOfAQueueAtMost) {
   const Author polite{{2}};
   QueueLoad load;
   for (std::size_t i = 0; i < kMaxQueuedRequests / 2; ++i) {
-    ASSERT_TRUE(load.HasRoomFor(greedy));
+    ASSERT_TRUE(load.HasCapacityFor(greedy));
     load.Add(greedy, 100);
   }
-  EXPECT_FALSE(load.HasRoomFor(greedy));
-  EXPECT_TRUE(load.HasRoomFor(polite) && load.HasRoomFor({}));
+  EXPECT_FALSE(load.HasCapacityFor(greedy));
+  EXPECT_TRUE(load.HasCapacityFor(polite) && load.HasCapacityFor({}));
   load.Remove(greedy, 100);
-  EXPECT_TRUE(load.HasRoomFor(greedy));
+  EXPECT_TRUE(load.HasCapacityFor(greedy));
   load.Add(greedy, kMaxQueuedBytes / 2);
-  EXPECT_FALSE(load.HasRoomFor(greedy)) << "bytes count, too";
-  EXPECT_TRUE(load.HasRoomFor(polite));
+  EXPECT_FALSE(load.HasCapacityFor(greedy)) << "bytes count, too";
+  EXPECT_TRUE(load.HasCapacityFor(polite));
   load.Add({}, kMaxQueuedBytes / 2);
-  EXPECT_FALSE(load.HasRoomFor(polite) || load.HasRoomFor({})) << "the queue is full";
+  EXPECT_FALSE(load.HasCapacityFor(polite) || load.HasCapacityFor({})) << "the queue is full";
 }
 
 // --- Proposals

@@ -27,17 +27,17 @@ class SigningLeader : public ::testing::Test {
  protected:
   void SetUp() override {
     for (NodeId id = 2; id <= kNodes; ++id) {
-      node_.Peer(id).signer_key = chain::PublicHalf(SeedOf(id));
+      node_.Peer(id).signer_key = chain::DerivePublicKey(SeedOf(id));
     }
     ballot_ = node_.Lead();
     node_.Pass(20'000);
     AcceptAll(node_, ballot_);
-    ASSERT_EQ(node_.machine().signers().last, 2U);
+    ASSERT_EQ(node_.machine().signers().last_slot, 2U);
     // The first head of new signers is kept.
     node_.Pass(20'000);
     SignOwn(Root(1));
     node_.Hear(3, SignedBy(3, 3, Root(1)));
-    ASSERT_EQ(node_->heads().kept().size(), 1U);
+    ASSERT_EQ(node_->heads().kept_heads().size(), 1U);
     node_.Pass(200'000);
     node_.Forget();
   }
@@ -49,14 +49,14 @@ class SigningLeader : public ::testing::Test {
   void SignOwn(const Hash& root) {
     for (const SignHead& wanted : std::exchange(node_.signs, {})) {
       if (wanted.to == 1) {
-        node_->heads().TakeSignature(
+        node_->heads().OnOwnSignature(
             SignedBy(1, wanted.size, root),
-            chain::LogLineOf({node_->heads().origin(), wanted.size, root}, SeedOf(1)));
+            chain::MakeLogSignatureLine({node_->heads().origin(), wanted.size, root}, SeedOf(1)));
       }
     }
   }
 
-  OneNode node_{{.key = chain::PublicHalf(SeedOf(1))}};
+  OneNode node_{{.key = chain::DerivePublicKey(SeedOf(1))}};
   Ballot ballot_;
 };
 

@@ -9,25 +9,25 @@ namespace {
 
 TEST(ThriftyQuorumTest, AsksAllUntilEnoughHaveAnswered) {
   ThriftyQuorum prompt;
-  prompt.Begin(2);
-  prompt.Answered(4);
-  prompt.Answered(4);
-  EXPECT_TRUE(prompt.Asks(2));
-  prompt.Answered(3);
-  prompt.Answered(2);  // too late
-  EXPECT_FALSE(prompt.Asks(2));
-  EXPECT_TRUE(prompt.Asks(3));
-  EXPECT_TRUE(prompt.Asks(4));
+  prompt.Reset(2);
+  prompt.OnAnswer(4);
+  prompt.OnAnswer(4);
+  EXPECT_TRUE(prompt.ShouldAsk(2));
+  prompt.OnAnswer(3);
+  prompt.OnAnswer(2);  // too late
+  EXPECT_FALSE(prompt.ShouldAsk(2));
+  EXPECT_TRUE(prompt.ShouldAsk(3));
+  EXPECT_TRUE(prompt.ShouldAsk(4));
 }
 
 TEST(ThriftyQuorumTest, BeginsAnew) {
   ThriftyQuorum prompt;
-  prompt.Begin(1);
-  prompt.Answered(3);
-  prompt.Begin(1);
-  EXPECT_TRUE(prompt.Asks(2));
-  prompt.Answered(2);
-  EXPECT_FALSE(prompt.Asks(3));
+  prompt.Reset(1);
+  prompt.OnAnswer(3);
+  prompt.Reset(1);
+  EXPECT_TRUE(prompt.ShouldAsk(2));
+  prompt.OnAnswer(2);
+  EXPECT_FALSE(prompt.ShouldAsk(3));
 }
 
 std::vector<Slot> SlotsSent(const OneNode& node, NodeId to) {

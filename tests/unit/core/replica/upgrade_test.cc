@@ -23,9 +23,9 @@ class GateTest : public ::testing::Test {
   }
   /// Asks for version 2, and lets node 2 confirm the leader.
   void Upgrade(std::uint32_t without = 0) {
-    node_->Manage(
-        ++token_,
-        {.kind = api::ManageCall::Kind::kUpgrade, .version = kSecondVersion, .without = without});
+    node_->Manage(++token_, {.kind = api::ManageCall::Kind::kUpgrade,
+                             .version = kSecondVersion,
+                             .skipped_nodes = without});
     node_.Pass(20'000);
     node_.Hear(2, paxos::ProbeAck{ballot_, node_.Said<paxos::Probe>().back().number});
     node_.Turns();
@@ -56,7 +56,8 @@ TEST_F(FloorAtANodeTest, AClusterFormsAtTheFloorAlthoughAPeerWantsLess) {
   node.Peer(3).version = kFourthVersion;
   AcceptAll(node, node.Lead());
   EXPECT_EQ(node.machine().version(), kFloorVersion);
-  EXPECT_EQ(node.machine().members(), (Members{.all = paxos::VotersAs({1, 2, 3}), .changed = 1}));
+  EXPECT_EQ(node.machine().members(),
+            (Members{.entries = paxos::VotersAs({1, 2, 3}), .changed_slot = 1}));
 }
 
 TEST_F(FloorAtANodeTest, AFileThatLacksAMemberDoesNotStopTheRaise) {
@@ -67,7 +68,7 @@ TEST_F(FloorAtANodeTest, AFileThatLacksAMemberDoesNotStopTheRaise) {
   EXPECT_EQ(node.Tip(), 2U) << "the raise is sealed once";
   AcceptAll(node, ballot);
   EXPECT_EQ(node.machine().version(), kFloorVersion);
-  EXPECT_TRUE(node.machine().members().Votes(3, LifeOf(3)));
+  EXPECT_TRUE(node.machine().members().IsVoter(3, LifeOf(3)));
 }
 
 TEST_F(FloorAtANodeTest, WritesAndOrdersWaitForTheRaiseAndReadsDoNot) {
@@ -87,7 +88,7 @@ TEST_F(FloorAtANodeTest, WritesAndOrdersWaitForTheRaiseAndReadsDoNot) {
   AcceptAll(node, ballot);
   node.Pass(20'000);
   ASSERT_EQ(node.Tip(), 4U);
-  EXPECT_EQ(VersionNeeded(*node->acceptor().log().At(3)), kFloorVersion);
+  EXPECT_EQ(RequiredVersion(*node->acceptor().log().At(3)), kFloorVersion);
   node->Read(2, "key");
   node->Manage(
       3, {.kind = api::ManageCall::Kind::kAdd, .node = 4, .address = paxos::EntryAs(4).address});
@@ -110,15 +111,15 @@ TEST_F(FloorAtANodeTest, APeerBelowTheFloorIsIgnoredAndReportedUntilItRestarts) 
   node.Lose(3);
   node.Pass(3 * kSecond);
   EXPECT_FALSE(node->Hears(2));
-  const std::vector<Stranger> reported = node->fencing().TakeStrangers();
+  const std::vector<RejectedSender> reported = node->fencing().TakeRejections();
   ASSERT_EQ(reported.size(), 1U);
-  EXPECT_EQ(reported[0].kind, Stranger::Kind::kOldRelease);
+  EXPECT_EQ(reported[0].kind, RejectedSender::Kind::kOldRelease);
 
   const paxos::Prepare prepare{BallotOf(9, 2), 1, BallotOf(5, 3), 1};
   node.Hear(2, prepare);
   node.Turns();
   EXPECT_TRUE(node.Said<paxos::Promise>().empty());
-  node->Step({2, LifeOf(2), prepare, {.life = 77}});
+  node->Step({2, LifeOf(2), prepare, {.run_id = 77}});
   node.Turns();
   EXPECT_EQ(node.Said<paxos::Promise>().size(), 1U);
 }
@@ -195,7 +196,7 @@ TEST_F(GateTest, OutcomesFollowTheVersionAtTheirPlace) {
   kv::MemoryTable table;
   kv::StateMachine machine(&table, 100);
   const std::vector<kv::Outcome> outcomes = machine.Apply(
-      *chain::Seal(1, {}, 0, {LargePut(1), VersionRequest(kSecondVersion), LargePut(2)}));
+      *chain::Seal(1, {}, 0, {LargePut(1), MakeVersionRequest(kSecondVersion), LargePut(2)}));
   EXPECT_EQ(outcomes[0].code, Code::kUsage);
   EXPECT_EQ(outcomes[2].code, Code::kOk);
   EXPECT_EQ(outcomes[2].revision, 2U);
@@ -205,9 +206,9 @@ TEST_F(GateTest, ANodeTakesNoBlockOfALaterVersionAndSaysWhy) {
   const Ballot ballot = node_.Follow(2);
   node_.Forget();
   const Hash parent = node_->acceptor().log().tip_hash();
-  node_.Hear(2,
-             paxos::Accept{ballot, 1,
-                           chain::Seal(2, parent, kSecond, {VersionRequest(kNewestVersion + 1)})});
+  node_.Hear(
+      2, paxos::Accept{ballot, 1,
+                       chain::Seal(2, parent, kSecond, {MakeVersionRequest(kNewestVersion + 1)})});
   node_.Peer(2).version = kNewestVersion + 1;
   node_.Pass(10'000);
   EXPECT_EQ(node_.Tip(), 1U);

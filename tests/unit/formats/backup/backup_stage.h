@@ -37,7 +37,7 @@ class BackupStage {
     Add(chain::MakeGenesis({"stage", {1, 2, 3}, 100}));
     Append({{7, 1, 1, 0, Op::kPut, "form", formed}});
     Identify({{1, "1"}, {2, "2"}, {3, "3"}});
-    origin_ = chain::OriginOf(blocks_.back()->hash);
+    origin_ = chain::MakeOrigin(blocks_.back()->hash);
     for (Slot slot = 3; slot <= kLast; ++slot) {
       if (slot == 6 || slot == 12) {
         Identify({{slot == 6 ? 3 : 1, std::to_string(slot)}});
@@ -51,16 +51,16 @@ class BackupStage {
         Append({{7, slot, 1, 0, Op::kPut, "key", slot < 9 ? "value" : value}});
       }
     }
-    archive_.history = chain::FromLevels(history_.Read());
+    archive_.history = chain::MakeSubtreeRootFn(history_.Read());
   }
   BackupStage(const BackupStage&) = delete;
   BackupStage& operator=(const BackupStage&) = delete;
 
   [[nodiscard]] const Block& At(Slot slot) const { return *blocks_.at(slot); }
-  [[nodiscard]] chain::Trusted trusted() const { return {origin_, {}}; }
+  [[nodiscard]] chain::TrustAnchors trusted() const { return {origin_, {}}; }
   [[nodiscard]] const std::map<Slot, std::string>& kept() const { return kept_; }
 
-  [[nodiscard]] Start StartOf(Slot first, Slot last) const {
+  [[nodiscard]] StartFrame StartOf(Slot first, Slot last) const {
     return {"stage", At(1).hash, first, first == 0 ? Hash{} : At(first - 1).hash, last};
   }
   [[nodiscard]] std::string ProofOf(Slot last) const {
@@ -73,9 +73,9 @@ class BackupStage {
     chain::Note note{chain::FormatHead(head), {}};
     for (const auto& [node, name] : names) {
       const chain::SignerSeed seed = chain::SeedOf(name);
-      note.signatures.push_back(
-          chain::LineOf(chain::VerifierOf(origin_, node, chain::PublicHalf(seed)),
-                        chain::Cosign(head, seed, 100)));
+      note.signatures.push_back(chain::MakeCosignatureLine(
+          chain::MakeVerifier(origin_, node, chain::DerivePublicKey(seed)),
+          chain::Cosign(head, seed, 100)));
     }
     return chain::FormatNote(note);
   }
@@ -84,7 +84,7 @@ class BackupStage {
     return Written(StartOf(first, last), nullptr);
   }
   [[nodiscard]] std::string ArchiveFile(Slot first, Slot last) const {
-    Start start = StartOf(first, last);
+    StartFrame start = StartOf(first, last);
     start.is_archive = true;
     return Written(start, nullptr);
   }
@@ -106,7 +106,7 @@ class BackupStage {
     const auto block = [this](Slot slot) -> Result<BlockPtr> { return blocks_.at(slot); };
     CAIRN_CHECK(checkpoint::Write({kBase, &table, block, history_.Read()}, SinkInto(&file)).ok(),
                 "the stage has a checkpoint");
-    return checkpoint::FileReader::Of(std::move(file)).value();
+    return checkpoint::FileReader::FromString(std::move(file)).value();
   }
 
  private:
@@ -116,12 +116,13 @@ class BackupStage {
       return Status::Ok();
     };
   }
-  [[nodiscard]] std::string Written(const Start& start, const checkpoint::FileReader* base) const {
+  [[nodiscard]] std::string Written(const StartFrame& start,
+                                    const checkpoint::FileReader* base) const {
     std::string file;
     FileWriter writer(SinkInto(&file), start);
     if (base != nullptr) {
       (void)writer.AddIndex(*base->index());
-      for (std::size_t part = 0; part < base->index()->parts(); ++part) {
+      for (std::size_t part = 0; part < base->index()->part_count(); ++part) {
         (void)writer.AddPart(base->ReadPart(part).value());
       }
     }
@@ -138,16 +139,17 @@ class BackupStage {
   }
   [[nodiscard]] Request RequestOfPruning(Slot slot, std::size_t bytes) const {
     if (slot == 3) {
-      return VersionRequest(kThirdVersion);
+      return MakeVersionRequest(kThirdVersion);
     }
     if (slot < kBase) {
       return {7, slot, 1, 0, Op::kPut, "large" + std::to_string(slot), std::string(bytes, 'v')};
     }
     if (slot == kBase) {
-      return CheckpointRequest();
+      return MakeCheckpointRequest();
     }
     const checkpoint::FileReader file = Checkpoint();
-    return PruneRequest({kBase, file.index()->digest(), checkpoint::ReadRevision(file).value()});
+    return MakePruneRequest(
+        {kBase, file.index()->digest(), checkpoint::ReadRevision(file).value()});
   }
   void Add(BlockPtr block) {
     history_.Append(block->hash);
@@ -161,11 +163,11 @@ class BackupStage {
   void Identify(const std::map<NodeId, std::string>& changed) {
     Signers signers;
     for (const auto& [node, name] : changed) {
-      signers[node] = {blocks_.size() * 10 + node, chain::PublicHalf(chain::SeedOf(name))};
+      signers[node] = {blocks_.size() * 10 + node, chain::DerivePublicKey(chain::SeedOf(name))};
     }
-    Append({MakeIdentifyRequest(archive_.changes.empty() ? 0 : archive_.changes.back()->slot(),
-                                signers)});
-    archive_.changes.push_back(blocks_.back());
+    Append({MakeIdentifyRequest(
+        archive_.key_changes.empty() ? 0 : archive_.key_changes.back()->slot(), signers)});
+    archive_.key_changes.push_back(blocks_.back());
     for (const auto& [node, name] : changed) {
       names_.back()[node] = name;
     }
@@ -175,7 +177,7 @@ class BackupStage {
   std::vector<std::map<NodeId, std::string>> names_;  // of the keys, by slot
   std::map<Slot, std::string> kept_;
   chain::History history_;
-  chain::Archive archive_;
+  chain::ProofSource archive_;
   std::string origin_;
 };
 

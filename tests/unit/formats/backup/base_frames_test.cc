@@ -17,7 +17,8 @@ class PrunedSeriesTest : public ::testing::Test {
     std::vector<Source> sources;
     sources.reserve(files.size());
     for (const std::string& file : files) {
-      sources.push_back(SourceOf(std::string(1, static_cast<char>('a' + sources.size())), file));
+      sources.push_back(
+          MemorySource(std::string(1, static_cast<char>('a' + sources.size())), file));
     }
     SeriesReader reader(std::move(sources), stage_.trusted(),
                         {.may_end_unsigned = may_end_unsigned});
@@ -58,7 +59,7 @@ class PrunedSeriesTest : public ::testing::Test {
 };
 
 TEST_F(PrunedSeriesTest, ABaseStandsForTheBlocksUpToItsSlot) {
-  ASSERT_GT(stage_.Checkpoint().index()->parts(), 2U);
+  ASSERT_GT(stage_.Checkpoint().index()->part_count(), 2U);
   ExpectWhole({stage_.FileWithBase()}, kBase);
   EXPECT_EQ(summary_.bytes, stage_.FileWithBase().size());
   ExpectWhole({stage_.FileWithBase(kBase + 2), stage_.File(kBase + 3)}, kBase);
@@ -123,9 +124,9 @@ TEST_F(PrunedSeriesTest, ASeriesEndsWithAnArchiveFileOnlyOnRequest) {
 }
 
 TEST(ArchiveNameTest, OnlyItsOwnNamesAreTaken) {
-  EXPECT_EQ(SlotsOfArchive(ArchiveName(0, 17)), std::pair(Slot{0}, Slot{17}));
+  EXPECT_EQ(ParseArchiveName(ArchiveName(0, 17)), std::pair(Slot{0}, Slot{17}));
   for (const char* name : {"", "-", "1.cairn", "01-2.cairn", "1-2.cairn.new", "2026-12-26.cairn"}) {
-    EXPECT_FALSE(SlotsOfArchive(name)) << name;
+    EXPECT_FALSE(ParseArchiveName(name)) << name;
   }
 }
 

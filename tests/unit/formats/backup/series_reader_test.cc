@@ -14,7 +14,7 @@ namespace {
 
 class SeriesReaderTest : public ::testing::Test {
  protected:
-  Status ReadSources(std::vector<Source> sources, const chain::Trusted& trusted) {
+  Status ReadSources(std::vector<Source> sources, const chain::TrustAnchors& trusted) {
     blocks_.clear();
     heads_.clear();
     SeriesReader reader(std::move(sources), trusted);
@@ -36,16 +36,17 @@ class SeriesReaderTest : public ::testing::Test {
     }
   }
   /// The files have the names "a", "b" and so on.
-  Status Read(const std::vector<std::string>& files, const chain::Trusted& trusted = {}) {
+  Status Read(const std::vector<std::string>& files, const chain::TrustAnchors& trusted = {}) {
     std::vector<Source> sources;
     sources.reserve(files.size());
     for (const std::string& file : files) {
-      sources.push_back(SourceOf(std::string(1, static_cast<char>('a' + sources.size())), file));
+      sources.push_back(
+          MemorySource(std::string(1, static_cast<char>('a' + sources.size())), file));
     }
     return ReadSources(std::move(sources), trusted);
   }
   void ExpectFault(const std::vector<std::string>& files, const std::string& words,
-                   Code code = Code::kIntegrity, const chain::Trusted& trusted = {}) {
+                   Code code = Code::kIntegrity, const chain::TrustAnchors& trusted = {}) {
     const Status status = Read(files, trusted);
     EXPECT_EQ(status.code(), code) << status.message();
     EXPECT_NE(status.message().find(words), std::string::npos) << status.message();
@@ -71,7 +72,7 @@ class SeriesReaderTest : public ::testing::Test {
 };
 
 TEST_F(SeriesReaderTest, HandsOutAFullBackupWithOrWithoutTheKey) {
-  for (const chain::Trusted& trusted : {stage_.trusted(), chain::Trusted{}}) {
+  for (const chain::TrustAnchors& trusted : {stage_.trusted(), chain::TrustAnchors{}}) {
     EXPECT_EQ(Read({stage_.File()}, trusted).message(), "");
     ExpectWholeChain();
     EXPECT_EQ(summary_.bytes, stage_.File().size());
@@ -88,7 +89,7 @@ TEST_F(SeriesReaderTest, JoinsASeriesWhereverItIsSplit) {
 }
 
 TEST_F(SeriesReaderTest, ReadsJoinedFilesFromASourceThatTrickles) {
-  const Source whole = SourceOf("pipe", stage_.File(0, 8) + stage_.File(9));
+  const Source whole = MemorySource("pipe", stage_.File(0, 8) + stage_.File(9));
   const auto trickle = [&whole](std::span<char> buffer) { return whole.read(buffer.first(1)); };
   EXPECT_EQ(ReadSources({{"pipe", trickle}}, {}).message(), "");
   ExpectWholeChain();
@@ -182,7 +183,7 @@ TEST_F(SeriesReaderTest, AFileOfANewerProgramIsNoDamage) {
   ExpectFault({FileOf(frames)}, "frame of kind 8", Code::kUsage);
 
   const Request unknown{7, 99, 1, 0, Op::kPut, "k", "v"};
-  const BackupStage newer("formed", "value", {VersionRequest(kNewestVersion + 1), unknown});
+  const BackupStage newer("formed", "value", {MakeVersionRequest(kNewestVersion + 1), unknown});
   ExpectFault({newer.File()}, "no damage", Code::kUsage);
   frames = FramesOf(newer.File());
   std::string& block =
@@ -199,12 +200,12 @@ TEST_F(SeriesReaderTest, PassesOnTheErrorOfASource) {
 
 TEST_F(SeriesReaderTest, FindsTheEndOfAWholeFileOnly) {
   const std::string file = stage_.File(9, 14);
-  const Result<FileEnd> end = ReadFileEnd(SourceOf("a", file), [](std::uint64_t) {});
+  const Result<FileEnd> end = ReadFileEnd(MemorySource("a", file), [](std::uint64_t) {});
   ASSERT_TRUE(end.ok());
   EXPECT_EQ(end->start, stage_.StartOf(9, 14));
   EXPECT_EQ(end->hash, stage_.At(14).hash);
   EXPECT_FALSE(
-      ReadFileEnd(SourceOf("a", file.substr(0, file.size() - 1)), [](std::uint64_t) {}).ok());
+      ReadFileEnd(MemorySource("a", file.substr(0, file.size() - 1)), [](std::uint64_t) {}).ok());
 }
 
 TEST_F(SeriesReaderTest, TheWriterReportsTheErrorOfItsSink) {

@@ -13,7 +13,7 @@ using testing::kSamplePageBytes;
 using testing::Says;
 
 Result<Buckets> ReadAll(const std::string& bytes) {
-  FileReader file(InputOf("sample", bytes));
+  FileReader file(MemoryInput("sample", bytes));
   Buckets found;
   const auto walk = [&](const Element& bucket) {
     auto& elements = found[bucket.key];
@@ -77,7 +77,7 @@ TEST(BoltFileTest, AFileThatIsCutAnywhereIsRefused) {
 TEST(BoltFileTest, PagesInACircleOrOutsideOrOverEachOtherAreRefused) {
   const std::string file = FileOf(WithLeaves(3));
   const std::size_t branch = PagesOf(file, PageKind::kBranch).at(0);
-  const std::size_t child = branch + kPageHeadBytes + kElementBytes + 8;  // the second one
+  const std::size_t child = branch + kPageHeaderBytes + kElementBytes + 8;  // the second one
   const std::size_t leaf = PagesOf(file, PageKind::kLeaf).at(0);
   const auto leads_to = [&](std::uint64_t page) {
     return RefusalAfter(file, child, Writer().U64(page));
@@ -95,7 +95,7 @@ TEST(BoltFileTest, PagesInACircleOrOutsideOrOverEachOtherAreRefused) {
 TEST(BoltFileTest, ElementsOutsideTheirPageOrOutOfOrderAreRefused) {
   const std::string file = FileOf(WithLeaves(3));
   const std::size_t leaf = PagesOf(file, PageKind::kLeaf).at(1);
-  const std::size_t element = leaf + kPageHeadBytes;
+  const std::size_t element = leaf + kPageHeaderBytes;
   EXPECT_PRED2(Says, RefusalAfter(file, leaf + 10, Writer().U16(0xffff)), "more elements");
   EXPECT_PRED2(Says, RefusalAfter(file, element + 4, Writer().U32(0)), "overlap");
   for (const std::size_t field : {4, 8, 12}) {
@@ -106,11 +106,12 @@ TEST(BoltFileTest, ElementsOutsideTheirPageOrOutOfOrderAreRefused) {
 
 TEST(BoltFileTest, ALongChainOfBranchesIsRefused) {
   constexpr std::uint64_t kPages = 100;
-  const Meta meta{.page_bytes = kSamplePageBytes, .root = 2, .pages = kPages};
+  const Meta meta{.page_bytes = kSamplePageBytes, .root = 2, .page_count = kPages};
   std::string file;
   for (std::uint64_t id = 0; id < kPages; ++id) {
     file += id < 2 ? EncodeMeta(id, meta)
-                   : PageHead(id, PageKind::kBranch, 1, 0) + Writer().U64(0).U64(id + 1).bytes();
+                   : EncodePageHeader(id, PageKind::kBranch, 1, 0) +
+                         Writer().U64(0).U64(id + 1).bytes();
     file.resize((id + 1) * kSamplePageBytes);
   }
   EXPECT_PRED2(Says, ReadAll(file).status().message(), "more than 20 levels");
@@ -120,27 +121,27 @@ TEST(BoltFileTest, TheValidMetaWithTheHigherTransactionCounts) {
   std::string file = FileOf(WithLeaves(1));
   Meta wrong = DecodeMeta(file).value();
   wrong.root = 1;
-  wrong.transaction = 0;
+  wrong.txid = 0;
   file.replace(0, kMetaBytes, EncodeMeta(0, wrong));
   EXPECT_TRUE(ReadAll(file).ok());
-  wrong.transaction = 9;
+  wrong.txid = 9;
   file.replace(0, kMetaBytes, EncodeMeta(0, wrong));
   EXPECT_FALSE(ReadAll(file).ok());
-  file[kMetaChecksumAt] ^= 1;
+  file[kMetaChecksumOffset] ^= 1;
   EXPECT_TRUE(ReadAll(file).ok());
-  file[kSamplePageBytes + kMetaChecksumAt] ^= 1;
+  file[kSamplePageBytes + kMetaChecksumOffset] ^= 1;
   EXPECT_PRED2(Says, ReadAll(file).status().message(), "neither of its two meta pages");
 }
 
 TEST(BoltFileTest, ACountOfPagesThatWouldOverflowIsRefused) {
   std::string file = FileOf(WithLeaves(1));
-  testing::ChangeMeta(&file, [](Meta* meta) { meta->pages = std::uint64_t{1} << 55; });
+  testing::ChangeMeta(&file, [](Meta* meta) { meta->page_count = std::uint64_t{1} << 55; });
   EXPECT_PRED2(Says, ReadAll(file).status().message(), "the limit is");
 }
 
 TEST(EtcdRecordsTest, UnknownFieldsAreSkippedAndBrokenOnesRefused) {
   const auto read = [](const std::string& message) {
-    FileReader file(InputOf("sample", message));
+    FileReader file(MemoryInput("sample", message));
     return ReadKeyRecord(&file, {0, message.size()});
   };
   const std::string message = EncodeKeyRecord(

@@ -68,7 +68,7 @@ class Echo final : public Receiver {
     if (left > 0) {
       ++tally_->sent;
       path_ == "/many" ? call_->Send(bytes) : call_->Write(bytes);
-      call_->WhenRoom([this, bytes, left] { Repeat(bytes, left - 1); });
+      call_->WhenWritable([this, bytes, left] { Repeat(bytes, left - 1); });
     }
   }
 
@@ -81,16 +81,16 @@ class GrpcCallTest : public ::testing::Test {
  protected:
   ~GrpcCallTest() override {
     server_->Stop();
-    loop_.Call([this] { tally_.kept.clear(); });
+    loop_.PostAndWait([this] { tally_.kept.clear(); });
     loop_.Stop();
   }
 
   std::uint16_t Start() {
     options_.host = "127.0.0.1";
     options_.port = net::testing::FreePort();
-    options_.streams = IsCall;
+    options_.is_streamed = IsCall;
     options_.warn = [](const std::string& line) { ADD_FAILURE() << line; };
-    options_.serve = [this](const http::ExchangePtr& exchange) {
+    options_.handler = [this](const http::ExchangePtr& exchange) {
       Call::Serve(&loop_, exchange, kMostTestBytes,
                   [this](const std::shared_ptr<Call>& call) -> std::shared_ptr<Receiver> {
                     if (call->request().path == "/refused") {
@@ -215,7 +215,7 @@ TEST_F(GrpcCallTest, AReceiverHoldsFewMessagesAndGetsTheRestLater) {
   std::vector<std::size_t> held;
   for (int i = 0; i < 5; ++i) {
     client.Ping();
-    loop_.Call([&] { held.push_back(std::exchange(tally_.kept, {}).size()); });
+    loop_.PostAndWait([&] { held.push_back(std::exchange(tally_.kept, {}).size()); });
   }
   EXPECT_EQ(held, (std::vector<std::size_t>{64, 64, 64, 8, 0}));
 }
@@ -252,7 +252,7 @@ TEST_F(GrpcCallTest, AMessageThatMissesItsStatedLengthResetsTheStream) {
 }
 
 TEST_F(GrpcCallTest, AClientThatKeepsTheServerWaitingLosesTheStreamAndKeepsItsConnection) {
-  options_.patience = kSecond / 2;
+  options_.idle_timeout = kSecond / 2;
   GrpcClient client(Start());
   const std::int32_t quiet = client.Begin("/echo");
   client.Send(quiet, Frame("hello"));
@@ -269,7 +269,7 @@ TEST_F(GrpcCallTest, AClientThatKeepsTheServerWaitingLosesTheStreamAndKeepsItsCo
 }
 
 TEST_F(GrpcCallTest, OnlyAStreamThatAllowsItMayWaitForItsFirstMessage) {
-  options_.patience = kSecond / 2;
+  options_.idle_timeout = kSecond / 2;
   GrpcClient client(Start());
   const std::int32_t idle = client.Begin("/idle");
   const std::int32_t late = client.Begin("/echo");

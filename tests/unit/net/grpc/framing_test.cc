@@ -13,12 +13,12 @@ TEST(GrpcReaderTest, FindsMessagesWhereverTheBytesAreCut) {
     for (const std::string& part : {bytes.substr(0, cut), bytes.substr(cut)}) {
       reader.Add(part);
       std::string message;
-      while (reader.Next(&message) == Reader::Found::kMessage) {
+      while (reader.Next(&message) == Reader::ReadResult::kMessage) {
         found += message + ";";
       }
     }
     EXPECT_EQ(found, "one;;" + std::string(300, 'x') + ";z;") << cut;
-    EXPECT_EQ(reader.held(), 0U);
+    EXPECT_EQ(reader.buffered(), 0U);
   }
 }
 
@@ -26,7 +26,7 @@ TEST(GrpcReaderTest, RefusesAMessageByItsLength) {
   Reader reader(1000);
   reader.Add(std::string("\0\xff\xff\xff\xff", 5));
   std::string message;
-  EXPECT_EQ(reader.Next(&message), Reader::Found::kTooLarge);
+  EXPECT_EQ(reader.Next(&message), Reader::ReadResult::kTooLarge);
 }
 
 TEST(GrpcTimeoutTest, HasEightDigitsAtMostAndAUnit) {

@@ -62,7 +62,7 @@ struct GrpcClient::Callbacks {
     Reader& reader = Self(user)->readers_.try_emplace(id, std::size_t{256} << 20U).first->second;
     reader.Add({reinterpret_cast<const char*>(data), size});
     std::string message;
-    while (reader.Next(&message) == Reader::Found::kMessage) {
+    while (reader.Next(&message) == Reader::ReadResult::kMessage) {
       Self(user)->replies_[id].messages.push_back(message);
     }
     return 0;

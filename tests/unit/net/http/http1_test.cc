@@ -33,11 +33,11 @@ TEST_P(Http1Test, ReadsChunkExtensionsAndTrailersInPacketsOfAnySize) {
     EXPECT_TRUE(replies.ends_with("Connection: close\r\n\r\nGET <end>")) << replies;
   }
   Connect()->SendRaw(chunked_ + "0\r\nAuthorization: x\r\n\r\n").ReadRaw("POST ");
-  loop_.Call([&] { EXPECT_EQ(last_.token, "") << "a trailer is no header"; });
+  loop_.PostAndWait([&] { EXPECT_EQ(last_.token, "") << "a trailer is no header"; });
 }
 
 TEST_P(Http1Test, RefusesWhatIsAlmostAChunk) {
-  options_.most_body_bytes = 20;
+  options_.max_body_bytes = 20;
   Start();
   for (const std::string& body : std::vector<std::string>{
            "3\r\none0\r\n\r\n", "0x3\r\none\r\n0\r\n\r\n", "\r\n\r\n", "-3\r\none\r\n",
@@ -74,7 +74,7 @@ TEST_P(Http1Test, RefusesWhatTwoParsersCouldReadInTwoWaysAndEndsTheConnection) {
     EXPECT_TRUE(reply.starts_with("HTTP/1.1 " + status)) << head << reply;
     EXPECT_EQ(reply.find("\nHTTP/1.1"), std::string::npos) << reply;
   }
-  loop_.Call([&] { EXPECT_EQ(last_.method, ""); });
+  loop_.PostAndWait([&] { EXPECT_EQ(last_.method, ""); });
 }
 
 TEST_P(Http1Test, AnAbsoluteTargetNamesTheHost) {
@@ -82,7 +82,7 @@ TEST_P(Http1Test, AnAbsoluteTargetNamesTheHost) {
   for (const auto& [target, path] :
        {std::pair{"HTTP://b:1/c?d=e", "/c"}, {"https://b:1?d=e", "/"}}) {
     EXPECT_EQ(Connect()->Ask("GET", target).status, 200);
-    loop_.Call([&, expected = path] {
+    loop_.PostAndWait([&, expected = path] {
       EXPECT_EQ(last_.host, "b:1");
       EXPECT_EQ(last_.path, expected);
       EXPECT_EQ(last_.Parameter("d"), "e");
@@ -109,7 +109,7 @@ TEST_P(Http1Test, PipelinedRequestsAreAnsweredInTheirOrder) {
   const auto first = client->Begin("GET", "/hold");
   const auto second = client->Begin("PUT", "/");
   ASSERT_TRUE(Becomes([&] { return held_.size() == 1; }));
-  loop_.Call([&] { held_[0]->Send({.body = "late"}); });
+  loop_.PostAndWait([&] { held_[0]->Send({.body = "late"}); });
   EXPECT_EQ(client->Await(first).body, "late");
   EXPECT_EQ(client->Await(second).body, "PUT ");
 }
@@ -120,9 +120,9 @@ TEST_P(Http1Test, AClientThatOnlyEndsItsSendingGetsItsReply) {
   const auto id = client->Begin("GET", "/hold");
   client->EndSending();
   ASSERT_TRUE(Becomes([&] { return held_.size() == 1 && server_->traffic().sent > 0; }));
-  loop_.Call([&] { held_[0]->Begin({.body = "one "}); });
+  loop_.PostAndWait([&] { held_[0]->Begin({.body = "one "}); });
   client->Await(id, [](const auto& answer) { return !answer.body.empty(); });
-  loop_.Call([&] {
+  loop_.PostAndWait([&] {
     held_[0]->Write("two");
     held_[0]->End({});
   });
@@ -131,8 +131,8 @@ TEST_P(Http1Test, AClientThatOnlyEndsItsSendingGetsItsReply) {
 }
 
 TEST_P(Http1Test, BoundsTheTimeOfAHeadAndOfSilence) {
-  options_.head_patience = 50'000;
-  options_.patience = kSecond;
+  options_.head_timeout = 50'000;
+  options_.idle_timeout = kSecond;
   Start();
   EXPECT_TRUE(Answer("GET / HT").starts_with("HTTP/1.1 408"));
   EXPECT_EQ(Connect()->ReadRaw(), "<end>");

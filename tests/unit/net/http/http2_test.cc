@@ -25,7 +25,7 @@ class Http2Test : public Served {
 };
 
 TEST_P(Http2Test, AnUnreadStreamIsResetAloneAndTheOthersOnItsConnectionLiveOn) {
-  options_.patience = kSecond;
+  options_.idle_timeout = kSecond;
   Start();
   const auto client = Connect();
   const auto alive = client->Begin("POST", "/stream", {}, true);
@@ -43,7 +43,7 @@ TEST_P(Http2Test, AnUnreadStreamIsResetAloneAndTheOthersOnItsConnectionLiveOn) {
 }
 
 TEST_P(Http2Test, AStreamedBodyHasNoLimitButWhatIsUnreleased) {
-  options_.most_body_bytes = 100'000;
+  options_.max_body_bytes = 100'000;
   Start();
   const std::string body(3'000'000, 'v');
   EXPECT_TRUE(Connect()->Ask("POST", "/stream", {}, body).body == body);
@@ -51,8 +51,8 @@ TEST_P(Http2Test, AStreamedBodyHasNoLimitButWhatIsUnreleased) {
 
 TEST_P(Http2Test, ABodyThatIsNotReleasedStopsAloneAtItsLimit) {
   std::atomic<std::size_t> taken = 0;
-  options_.most_body_bytes = 100'000;
-  options_.serve = [&](const ExchangePtr& exchange) {
+  options_.max_body_bytes = 100'000;
+  options_.handler = [&](const ExchangePtr& exchange) {
     exchange->OnBody([&taken](std::string_view piece, bool) { taken += piece.size(); });
     (exchange->request().path == "/stream" ? held_.push_back(exchange) : exchange->Send({}));
   };
@@ -66,7 +66,7 @@ TEST_P(Http2Test, ABodyThatIsNotReleasedStopsAloneAtItsLimit) {
     return taken == bytes;
   };
   EXPECT_TRUE(settles_at(100'000)) << taken;
-  loop_.Call([&] { held_[0]->Release(40'000); });
+  loop_.PostAndWait([&] { held_[0]->Release(40'000); });
   EXPECT_TRUE(settles_at(140'000)) << taken;
   server_.reset();
 }
@@ -86,7 +86,7 @@ TEST_P(Http2Test, ManyLargeBodiesOnOneConnectionWaitForRoomAndAllAreServed) {
 }
 
 TEST_P(Http2Test, ARefusedOrLateRequestCostsItsOwnStreamOnly) {
-  options_.patience = 500'000;
+  options_.idle_timeout = 500'000;
   Start();
   const auto client = Connect();
   EXPECT_EQ(client->Ask("POST", "/", {{"content-length", "3"}}, "four").status, 400);
@@ -97,7 +97,7 @@ TEST_P(Http2Test, ARefusedOrLateRequestCostsItsOwnStreamOnly) {
 }
 
 TEST_P(Http2Test, ARefusedStreamThatItsClientLeavesOpenEndsAfterAMoment) {
-  options_.most_streams = 4;
+  options_.max_streams = 4;
   Start();
   const auto client = Connect();
   const auto id = client->Begin("POST", "/", {{"content-length", "2000000"}}, true);
@@ -112,7 +112,7 @@ TEST_P(Http2Test, ARefusedStreamThatItsClientLeavesOpenEndsAfterAMoment) {
 
 // One client has a quarter of all.
 TEST_P(Http2Test, StreamsBeyondTheLimitAreRefusedAndMayBeSentAgain) {
-  options_.most_streams = 12;
+  options_.max_streams = 12;
   Start();
   const auto client = Connect();
   client->Begin("GET", "/hold");
@@ -125,7 +125,7 @@ TEST_P(Http2Test, StreamsBeyondTheLimitAreRefusedAndMayBeSentAgain) {
 }
 
 TEST_P(Http2Test, AConnectionGetsOneStreamWhenOthersHoldAll) {
-  options_.most_streams = 4;
+  options_.max_streams = 4;
   Start();
   std::vector<std::unique_ptr<TestClient>> others(4);
   for (auto& other : others) {
@@ -137,20 +137,20 @@ TEST_P(Http2Test, AConnectionGetsOneStreamWhenOthersHoldAll) {
 }
 
 TEST_P(Http2Test, AStreamBeyondTheLimitDoesNotEndItsConnection) {
-  options_.most_streams = 4;
-  options_.head_patience = 500'000;
+  options_.max_streams = 4;
+  options_.head_timeout = 500'000;
   Start();
   const auto client = Connect();
   const auto held = client->Begin("GET", "/hold");
   EXPECT_EQ(client->Ask("GET", "/").status, 0);
   // A later preface has run out of time, so the refused head would have, too.
   EXPECT_TRUE(ConnectRaw()->SendRaw(kOpening.substr(0, 20)).ReadRaw().ends_with("<end>"));
-  loop_.Call([this] { held_.at(0)->Send({}); });
+  loop_.PostAndWait([this] { held_.at(0)->Send({}); });
   EXPECT_EQ(client->Await(held).status, 200);
 }
 
 TEST_P(Http2Test, AQueryHasAHundredParametersAndARefusedRequestIsFreed) {
-  options_.patience = 500'000;
+  options_.idle_timeout = 500'000;
   Start();
   const auto client = Connect();
   EXPECT_EQ(client->Ask("GET", "/?" + std::string(5000, '&')).status, 400);
@@ -161,7 +161,7 @@ TEST_P(Http2Test, AQueryHasAHundredParametersAndARefusedRequestIsFreed) {
   EXPECT_EQ(client->Ask("GET", "/?" + query).status, 200);
   EXPECT_EQ(client->Ask("GET", "/?" + query + "a").status, 400);
 
-  options_.streams = [](const Request& /*request*/) { return true; };
+  options_.is_streamed = [](const Request& /*request*/) { return true; };
   server_.reset();
   Start();
   const auto late = Connect();
@@ -170,7 +170,7 @@ TEST_P(Http2Test, AQueryHasAHundredParametersAndARefusedRequestIsFreed) {
 }
 
 TEST_P(Http2Test, ABadOrLatePrefaceOrHeadEndsItsConnectionOnly) {
-  options_.head_patience = 500'000;
+  options_.head_timeout = 500'000;
   Start();
   const auto client = Connect();
   const std::string unfinished_head = "\0\0\1\1\0\0\0\0\1\x82"s;
@@ -207,8 +207,8 @@ class Http2PingTest : public ::testing::Test {
   }
 
   Loop loop_;
-  Site site_{&loop_, {}};
-  Client client_{&site_, [] {}};
+  ServerContext site_{&loop_, {}};
+  ClientContext client_{&site_, [] {}};
   std::unique_ptr<Protocol> protocol_ = NewHttp2(&client_);
 };
 
@@ -222,10 +222,10 @@ TEST_F(Http2PingTest, TheAnswerToAPingWaitsForOtherFramesAndComesOnce) {
 }
 
 TEST_F(Http2PingTest, AFloodOfPingsEndsTheConnection) {
-  for (int i = 0; i < 2'000 && !protocol_->over(); ++i) {
+  for (int i = 0; i < 2'000 && !protocol_->finished(); ++i) {
     protocol_->Receive(kPing);
   }
-  EXPECT_TRUE(protocol_->over());
+  EXPECT_TRUE(protocol_->finished());
 }
 
 /// A request whose body has not arrived yet.
@@ -234,14 +234,14 @@ class Http2SlowBodyTest : public Http2PingTest {
   Http2SlowBodyTest() {
     protocol_->Receive("\0\0\6\1\4\0\0\0\1\x83\x86\x84\1\1h"s);  // POST http://h/
     std::this_thread::sleep_for(std::chrono::milliseconds(2));   // The body has a later time.
-    timeout_ = Loop::now() + site_.options.patience - 1;
+    timeout_ = Loop::now() + site_.options.idle_timeout - 1;
   }
   void ReceiveBody(std::size_t bytes) {
     const std::string length = {'\0', static_cast<char>(bytes >> 8), static_cast<char>(bytes)};
     protocol_->Receive(length + "\0\0\0\0\0\1"s + std::string(bytes, 'v'));
   }
   bool IsRefusedAt(Micros now) {
-    protocol_->CheckTimes(now);
+    protocol_->CheckTimeouts(now);
     return Sent().find("did not come to its end") != std::string::npos;
   }
 
@@ -252,7 +252,7 @@ class Http2SlowBodyTest : public Http2PingTest {
 TEST_F(Http2SlowBodyTest, ABodyThatMakesProgressGetsMoreTimeUntilItStalls) {
   ReceiveBody(16 * 1024);
   EXPECT_FALSE(IsRefusedAt(timeout_));
-  EXPECT_TRUE(IsRefusedAt(Loop::now() + site_.options.patience));
+  EXPECT_TRUE(IsRefusedAt(Loop::now() + site_.options.idle_timeout));
 }
 
 TEST_F(Http2SlowBodyTest, ATrickleGetsNoMoreTime) {
@@ -261,10 +261,10 @@ TEST_F(Http2SlowBodyTest, ATrickleGetsNoMoreTime) {
 }
 
 TEST_F(Http2SlowBodyTest, ProgressGivesNoMoreTimeWhileOthersWaitForTheMemory) {
-  Client other(&site_, [] {});
-  Pool::Claim held(&client_.large_requests);
-  Pool::Claim wanted(&other.large_requests);
-  held.Set(site_.options.most_request_bytes / 2);
+  ClientContext other(&site_, [] {});
+  MemoryBudget::Claim held(&client_.large_requests);
+  MemoryBudget::Claim wanted(&other.large_requests);
+  held.Set(site_.options.max_request_bytes / 2);
   wanted.Await(1, [] {});
   ReceiveBody(16 * 1024);
   EXPECT_TRUE(IsRefusedAt(timeout_));
@@ -274,9 +274,9 @@ TEST_F(Http2SlowBodyTest, ProgressGivesNoMoreTimeWhileOthersWaitForTheMemory) {
 TEST_F(Http2SlowBodyTest, TheServerAcknowledgesTheBytesOfASlowBodyOnce) {
   ReceiveBody(100);
   (void)Sent();
-  protocol_->CheckTimes(Loop::now());
+  protocol_->CheckTimeouts(Loop::now());
   EXPECT_EQ(Sent(), "\0\0\4\10\0\0\0\0\0\0\0\0\x64"s) << "a WINDOW_UPDATE of 100 bytes";
-  protocol_->CheckTimes(Loop::now());
+  protocol_->CheckTimeouts(Loop::now());
   EXPECT_EQ(Sent(), "");
 }
 
@@ -288,7 +288,7 @@ TEST_F(Http2SlowBodyTest, TheServerPingsEveryFiveSecondsWhileABodyArrives) {
     if (second < 17) {
       ReceiveBody(100);
     }
-    protocol_->CheckTimes(began + second * kSecond);
+    protocol_->CheckTimeouts(began + second * kSecond);
     if (Sent().find(kPing.substr(0, 9)) != std::string::npos) {
       pinged.push_back(second);
     }

@@ -16,8 +16,8 @@ TEST(HttpLoopTest, TimersRunInTheOrderOfTheirTimesUnlessTheyAreCancelled) {
   std::string order;
   std::promise<void> done;
   std::array<Loop::Timer, 4> timers;
-  loop.Call([&] { timers[0] = loop.After(3600 * kSecond, [&] { order += "never"; }); });
-  loop.Call([&] {
+  loop.PostAndWait([&] { timers[0] = loop.After(3600 * kSecond, [&] { order += "never"; }); });
+  loop.PostAndWait([&] {
     timers[1] = loop.After(1'000, [&] { order += "replaced"; });
     timers[1] = loop.After(2'000, [&] {
       order += "first ";
@@ -41,8 +41,8 @@ TEST(HttpLoopTest, AJobThatKeepsDeferringItselfHoldsUpNoOther) {
   bool ends = false;
   std::promise<void> done;
   Loop::Job again = [&] { ends ? done.set_value() : loop.Defer(again); };
-  loop.Call(again);
-  loop.Call([&] { ends = true; });
+  loop.PostAndWait(again);
+  loop.PostAndWait([&] { ends = true; });
   EXPECT_EQ(done.get_future().wait_for(std::chrono::minutes(1)), std::future_status::ready);
   loop.Stop();
 }
@@ -60,7 +60,7 @@ TEST(HttpLoopTest, AnotherThreadDoesNotOvertakeAJobThatTheLoopHasPosted) {
   first_is_posted.get_future().wait();
   loop.Post([&] { order += "second"; });
   second_is_posted.set_value();
-  loop.Call([] {});
+  loop.PostAndWait([] {});
   loop.Stop();
   EXPECT_EQ(order, "first second");
 }
@@ -70,7 +70,7 @@ TEST(HttpLoopTest, ATimerThatIsCancelledAfterItHasExpiredDoesNotRun) {
   std::promise<void> done;
   std::array<Loop::Timer, 3> timers;
   int runs = 0;
-  loop.Call([&] {
+  loop.PostAndWait([&] {
     // Both have expired when the loop polls next, and whichever runs first cancels the other.
     const auto cancel_both = [&] {
       ++runs;
@@ -93,9 +93,9 @@ TEST(HttpLoopTest, AStoppedLoopDropsItsJobs) {
   Loop::Job posted = [&, owned] { loop.Post(posted); };
   Loop::Job deferred = [&, owned] { loop.Defer(deferred); };
   Loop::Timer timer;
-  loop.Call(posted);
-  loop.Call(deferred);
-  loop.Call([&] { timer = loop.After(3600 * kSecond, [owned] {}); });
+  loop.PostAndWait(posted);
+  loop.PostAndWait(deferred);
+  loop.PostAndWait([&] { timer = loop.After(3600 * kSecond, [owned] {}); });
   loop.Stop();
   loop.Post([owned] {});
   posted = deferred = nullptr;

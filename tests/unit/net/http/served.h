@@ -30,8 +30,8 @@ class Served : public ::testing::TestWithParam<Way> {
     options_.host = "127.0.0.1";
     options_.port = net::testing::FreePort();
     options_.warn = [this](const std::string& line) { warnings_.push_back(line); };
-    options_.streams = [](const Request& request) { return request.path == "/stream"; };
-    options_.serve = [this](const ExchangePtr& exchange) { Serve(exchange); };
+    options_.is_streamed = [](const Request& request) { return request.path == "/stream"; };
+    options_.handler = [this](const ExchangePtr& exchange) { Serve(exchange); };
     if (GetParam().tls) {
       options_.tls = [identity = LoadTlsIdentity(WriteCertificate(folder_ + "/first")).value()] {
         return identity;
@@ -55,7 +55,7 @@ class Served : public ::testing::TestWithParam<Way> {
   [[nodiscard]] bool Becomes(const std::function<bool()>& condition) {
     bool holds = false;
     for (int i = 0; i < 60'000 && !holds; ++i) {
-      loop_.Call([&] { holds = condition(); });
+      loop_.PostAndWait([&] { holds = condition(); });
       std::this_thread::sleep_for(std::chrono::milliseconds(holds ? 0 : 1));
     }
     return holds;
@@ -63,7 +63,7 @@ class Served : public ::testing::TestWithParam<Way> {
 
   void Serve(const ExchangePtr& exchange) {
     last_ = exchange->request();
-    exchange->OnGone([this] { ++gone_; });
+    exchange->OnCancel([this] { ++gone_; });
     const std::size_t count = std::stoul(last_.Parameter("n").value_or("0"));
     if (last_.path == "/hold") {
       held_.push_back(exchange);
@@ -94,7 +94,7 @@ class Served : public ::testing::TestWithParam<Way> {
     if (left == 0) {
       return exchange->End({{"outcome", "fine"}});
     }
-    exchange->WhenRoom(kPiece, [this, exchange, left] {
+    exchange->WhenWritable(kPiece, [this, exchange, left] {
       ++pieces_;
       exchange->Write(std::string(kPiece, static_cast<char>('a' + left % 26)));
       SendPieces(exchange, left - 1);

@@ -42,7 +42,7 @@ TEST_P(HttpServerTest, ReadsWhatIsAskedForAndByWhom) {
   for (const char* const token : {"Bearer a+b=", "bearer a+b=", "BEARER  a+b=", "a+b="}) {
     client->Ask("GET", "/a+%2F?key=%00%ff+x&key=a=b?c&flag&&m=%26",
                 {{"Origin", "http://b"}, {"Authorization", token}});
-    loop_.Call([&] {
+    loop_.PostAndWait([&] {
       const std::multimap<std::string, std::string> parameters{{"key", std::string("\0\xff x", 4)},
                                                                {"key", "a=b?c"},
                                                                {"flag", ""},
@@ -59,7 +59,7 @@ TEST_P(HttpServerTest, ReadsWhatIsAskedForAndByWhom) {
 }
 
 TEST_P(HttpServerTest, RefusesTheSameHeadsThroughTheHook) {
-  options_.refusal = [](const Request&, int status, const std::string&) {
+  options_.refusal_reply = [](const Request&, int status, const std::string&) {
     return Reply{.status = status, .body = "hook"};
   };
   Start();
@@ -93,7 +93,7 @@ TEST_P(HttpServerTest, RefusesTheSameHeadsThroughTheHook) {
   }
   EXPECT_EQ(Connect()->Ask("G(T", "/").status, 400);
   EXPECT_EQ(Connect()->Ask("GET", "/" + std::string(20'000, 'a')).status, 431);
-  loop_.Call([&] { EXPECT_EQ(last_.method, "") << "no handler has run"; });
+  loop_.PostAndWait([&] { EXPECT_EQ(last_.method, "") << "no handler has run"; });
 }
 
 // A client would take the body for the beginning of its next reply.
@@ -124,7 +124,7 @@ TEST_P(HttpServerTest, AsksForTheBodyUnlessItRefusesTheHead) {
 
 TEST_P(HttpServerTest, BoundsTheBodyAndAClientThatStillSendsGetsTheRefusal) {
   Start();
-  const std::string most(options_.most_body_bytes, 'v');
+  const std::string most(options_.max_body_bytes, 'v');
   const Headers length{{"content-length", std::to_string(most.size())}};
   EXPECT_TRUE(Connect()->Ask("POST", "/", length, most).body == "POST " + most);
   EXPECT_TRUE(Connect()->Ask("POST", "/", {}, most).body == "POST " + most);
@@ -136,7 +136,7 @@ TEST_P(HttpServerTest, BoundsTheBodyAndAClientThatStillSendsGetsTheRefusal) {
 }
 
 TEST_P(HttpServerTest, BoundsTheTimeOfABody) {
-  options_.patience = 500'000;
+  options_.idle_timeout = 500'000;
   Start();
   const auto client = Connect();
   const auto id = client->Begin("POST", "/", {}, true);
@@ -145,7 +145,7 @@ TEST_P(HttpServerTest, BoundsTheTimeOfABody) {
 }
 
 TEST_P(HttpServerTest, LargeBodiesWaitForRoomAndAllAreServed) {
-  options_.most_request_bytes = 8 << 20;
+  options_.max_request_bytes = 8 << 20;
   Start();
   constexpr std::size_t kClients = 12;
   std::vector<std::jthread> threads;
@@ -157,7 +157,7 @@ TEST_P(HttpServerTest, LargeBodiesWaitForRoomAndAllAreServed) {
   for (std::size_t served = 0; served < kClients; ++served) {
     ASSERT_TRUE(
         Becomes([&] { return held_.size() >= std::min<std::size_t>(3, kClients - served); }));
-    loop_.Call([&] {
+    loop_.PostAndWait([&] {
       EXPECT_LE(held_.size(), 4U);
       held_.back()->Send({});
       held_.pop_back();
@@ -166,14 +166,14 @@ TEST_P(HttpServerTest, LargeBodiesWaitForRoomAndAllAreServed) {
 }
 
 TEST_P(HttpServerTest, RefusesRequestsForWhichThereIsNoMemoryAndServesSmallOnes) {
-  options_.most_request_bytes = 40'000;
+  options_.max_request_bytes = 40'000;
   Start();
   EXPECT_EQ(Connect()->Ask("PUT", "/", {}, std::string(20'000, 'v')).status, 503);
   EXPECT_EQ(Connect()->Ask("PUT", "/", {}, "v").status, 200);
 }
 
 TEST_P(HttpServerTest, AReplyOfAnySizeArrivesInPiecesWithItsTrailers) {
-  options_.most_reply_bytes = 8 << 20;
+  options_.max_reply_bytes = 8 << 20;
   Start();
   TestClient::Answer answer = Connect()->Ask("GET", "/pieces?n=20");
   ASSERT_EQ(answer.body.size(), 20 * kPiece);
@@ -185,7 +185,7 @@ TEST_P(HttpServerTest, AReplyOfAnySizeArrivesInPiecesWithItsTrailers) {
 }
 
 TEST_P(HttpServerTest, ManyLargeRepliesWaitForRoomAndNoneFails) {
-  options_.most_reply_bytes = 8 << 20;
+  options_.max_reply_bytes = 8 << 20;
   Start();
   std::vector<std::jthread> threads;
   for (int i = 0; i < 20; ++i) {
@@ -195,7 +195,7 @@ TEST_P(HttpServerTest, ManyLargeRepliesWaitForRoomAndNoneFails) {
 }
 
 TEST_P(HttpServerTest, AClientThatDoesNotReadIsOwedLittleAndLosesItsReply) {
-  options_.patience = 500'000;
+  options_.idle_timeout = 500'000;
   Start();
   const auto sleeper = Connect();
   const auto id = sleeper->Begin("GET", "/pieces?n=1000");
@@ -205,8 +205,8 @@ TEST_P(HttpServerTest, AClientThatDoesNotReadIsOwedLittleAndLosesItsReply) {
 }
 
 TEST_P(HttpServerTest, UnreadRepliesGiveWayToAClientThatReads) {
-  options_.most_reply_bytes = 8 << 20;
-  options_.patience = 15 * kSecond;
+  options_.max_reply_bytes = 8 << 20;
+  options_.idle_timeout = 15 * kSecond;
   Start();
   std::vector<std::unique_ptr<TestClient>> sleepers;
   for (int i = 0; i < 5; ++i) {
@@ -218,7 +218,7 @@ TEST_P(HttpServerTest, UnreadRepliesGiveWayToAClientThatReads) {
 }
 
 TEST_P(HttpServerTest, BeyondTheMemoryForRepliesTheLongestUnreadOneIsBrokenOff) {
-  options_.most_reply_bytes = 30'000'000;
+  options_.max_reply_bytes = 30'000'000;
   Start();
   const auto sleeper = Connect();
   const auto id = sleeper->Begin("GET", "/big?n=20000000");
@@ -229,19 +229,19 @@ TEST_P(HttpServerTest, BeyondTheMemoryForRepliesTheLongestUnreadOneIsBrokenOff) 
 }
 
 TEST_P(HttpServerTest, AHandlerHearsAtOnceThatItsClientHasGone) {
-  options_.patience = 3600 * kSecond;
+  options_.idle_timeout = 3600 * kSecond;
   Start();
   for (const bool begins : {false, true}) {
     const auto client = Connect();
     const auto id = client->Begin("GET", "/hold");
     ASSERT_TRUE(Becomes([&] { return held_.size() == 1; }));
     if (begins) {
-      loop_.Call([&] { held_[0]->Begin({}); });
+      loop_.PostAndWait([&] { held_[0]->Begin({}); });
       client->Await(id, [](const auto& answer) { return answer.status != 0; });
     }
     client->Cancel(id);
     EXPECT_TRUE(Becomes([&] { return gone_ == 1; }));
-    loop_.Call([&] {
+    loop_.PostAndWait([&] {
       EXPECT_FALSE(held_[0]->open());
       held_[0]->Send({});
       held_.clear();
@@ -255,15 +255,15 @@ TEST_P(HttpServerTest, AnAbortedReplyIsNotTakenForAWholeOne) {
   const auto client = Connect();
   const auto id = client->Begin("GET", "/hold");
   ASSERT_TRUE(Becomes([&] { return held_.size() == 1; }));
-  loop_.Call([&] { held_[0]->Begin({.body = "half"}); });
+  loop_.PostAndWait([&] { held_[0]->Begin({.body = "half"}); });
   client->Await(id, [](const auto& answer) { return answer.body == "half"; });
-  loop_.Call([&] { held_[0]->Abort(); });
+  loop_.PostAndWait([&] { held_[0]->Abort(); });
   EXPECT_FALSE(client->Await(id).complete);
   EXPECT_EQ(gone_, 0);
 }
 
 TEST_P(HttpServerTest, ANewConnectionTakesThePlaceOfTheLongestIdleOne) {
-  options_.most_connections = 3;
+  options_.max_connections = 3;
   Server& server = Start();
   const auto busy = Connect();
   const auto id = busy->Begin("GET", "/hold");
@@ -275,13 +275,13 @@ TEST_P(HttpServerTest, ANewConnectionTakesThePlaceOfTheLongestIdleOne) {
   EXPECT_EQ(Connect()->Ask("GET", "/").status, 200);
   first->AwaitEnd();
   EXPECT_EQ(second->Ask("GET", "/").status, 200);
-  loop_.Call([&] { held_[0]->Send({}); });
+  loop_.PostAndWait([&] { held_[0]->Send({}); });
   EXPECT_EQ(busy->Await(id).status, 200);
   EXPECT_EQ(server.refused(), 0U);
 }
 
 TEST_P(HttpServerTest, SaysThatItIsFullIfNoConnectionIsIdle) {
-  options_.most_connections = 1;
+  options_.max_connections = 1;
   Server& server = Start();
   const auto first = Connect();
   const auto id = first->Begin("GET", "/hold");
@@ -290,7 +290,7 @@ TEST_P(HttpServerTest, SaysThatItIsFullIfNoConnectionIsIdle) {
   EXPECT_EQ(second->Ask("GET", "/").status, 503);
   second->AwaitEnd();
   EXPECT_EQ(server.refused(), 1U);
-  loop_.Call([&] { held_[0]->Send({}); });
+  loop_.PostAndWait([&] { held_[0]->Send({}); });
   EXPECT_EQ(first->Await(id).status, 200);
 }
 
@@ -344,11 +344,11 @@ TEST_P(HttpPortTest, ATakenPortIsReportedOnceAndTriedAgain) {
   ASSERT_EQ(::bind(taken, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ASSERT_EQ(::listen(taken, 1), 0);
   EXPECT_FALSE(Start().listening());
-  EXPECT_NE(server_->outage(), "");
+  EXPECT_NE(server_->listen_error(), "");
   ::close(taken);
   ASSERT_TRUE(Becomes([&] { return server_->listening(); }));
   EXPECT_EQ(Connect()->Ask("GET", "/").status, 200);
-  EXPECT_EQ(server_->outage(), "");
+  EXPECT_EQ(server_->listen_error(), "");
   ASSERT_EQ(warnings_.size(), 1U);
   EXPECT_NE(warnings_[0].find("http_port"), std::string::npos) << warnings_[0];
 }

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "unit/node/door/nodes.h"
+#include "unit/node/ports/nodes.h"
 
 namespace cairn::net {
 namespace {
 
-using door::testing::Nodes;
+using ports::testing::Nodes;
 
 class ChangingPeersTest : public ::testing::TestWithParam<bool> {
  protected:
@@ -98,8 +98,8 @@ TEST_P(ChangingPeersTest, TheFirstAddressWinsOnceSomebodyListensThere) {
   const auto successor = PeerNetwork::Open(options).value();
   EXPECT_TRUE(nodes().RunUntil([&] {
     nodes().Send(1, 2, 1);
-    successor->Look();
-    successor->Tend();
+    successor->Poll();
+    successor->Tick();
     return successor->Next().has_value();
   }));
 }

@@ -6,12 +6,12 @@
 
 #include "base/common/limits.h"
 #include "core/replica/lane.h"
-#include "unit/node/door/nodes.h"
+#include "unit/node/ports/nodes.h"
 
 namespace cairn::net {
 namespace {
 
-using door::testing::Nodes;
+using ports::testing::Nodes;
 
 TEST(PeerNetworkTest, AMessageArrivesWithItsSender) {
   Nodes nodes(2);
@@ -75,7 +75,8 @@ TEST(PeerNetworkTest, MessagesOfOnePassReachTheirPeersInOrder) {
   pass.push_back({.to = 9, .message = paxos::Fetch{1, 1}});
   const replica::Stamp stamp{7, 8, 5};
   nodes[1].peers->Send(pass, stamp, [](NodeId node) {
-    return replica::Seen{.incarnation = 100 + node, .accused = node, .life = 9, .commits = node};
+    return replica::SeenStamp{
+        .incarnation = 100 + node, .suspect_run_id = node, .run_id = 9, .commits = node};
   });
   EXPECT_EQ(nodes[1].unsent(), unsent);
   std::map<NodeId, std::vector<std::uint64_t>> got;
@@ -110,7 +111,7 @@ TEST(PeerNetworkTest, AMessageThatIsTooLargeDoesNotHoldBackTheOthers) {
           {.to = 2, .message = paxos::Fetch{1, 1'000'001}},
           {.to = 2, .message = paxos::Blocks{std::vector<BlockPtr>(70, block), 9}},
           {.to = 2, .message = paxos::Fetch{1, 1'000'002}}},
-      {1, 1}, [](NodeId) { return replica::Seen{}; });
+      {1, 1}, [](NodeId) { return replica::SeenStamp{}; });
   ASSERT_TRUE(nodes.RunUntil([&] {
     const auto* fetch = std::get_if<paxos::Fetch>(&nodes[2].messages.back().message);
     return fetch != nullptr && fetch->last == 1'000'002;
@@ -131,7 +132,7 @@ TEST(PeerNetworkTest, LocalhostIsAHostToo) {
 TEST(PeerNetworkTest, AnotherClustersMessagesAreDroppedByName) {
   Nodes nodes(2, [](Nodes::Options& options) {
     if (options.self == 2) {
-      options.cluster = door::testing::Nodes::HashOf(0xbb);
+      options.cluster = ports::testing::Nodes::HashOf(0xbb);
       options.cluster_name = "beta";
     }
   });
@@ -149,7 +150,7 @@ TEST(PeerNetworkTest, AnotherClustersMessagesAreDroppedByName) {
 TEST(PeerNetworkTest, WhoIsRefusedLearnsTheReasonAtABoundedRate) {
   Nodes nodes(2, [](Nodes::Options& options) {
     if (options.self == 2) {
-      options.cluster = door::testing::Nodes::HashOf(0xbb);
+      options.cluster = ports::testing::Nodes::HashOf(0xbb);
       options.cluster_name = "beta";
     }
   });
@@ -198,10 +199,10 @@ TEST(PeerNetworkTest, AReplacedNodeIsToldSoByTheIncarnationThatWasReplaced) {
 
 TEST(PeerNetworkTest, AnotherClusterOfTheSameNameIsRefusedFromTheMomentThatBothKnowBlock1) {
   Nodes nodes(2);
-  nodes[1].SetFormed(door::testing::Nodes::HashOf(0xcc));
+  nodes[1].SetFormed(ports::testing::Nodes::HashOf(0xcc));
   ASSERT_TRUE(nodes.Reaches(2, 1)) << "node 2 has no block 1 yet";
   ASSERT_TRUE(nodes.Reaches(1, 2)) << "and learns it from node 1";
-  nodes[2].SetFormed(door::testing::Nodes::HashOf(0xdd));
+  nodes[2].SetFormed(ports::testing::Nodes::HashOf(0xdd));
   for (const NodeId from : {1U, 2U}) {
     const NodeId to = 3 - from;
     nodes[to].messages.clear();

@@ -8,14 +8,14 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "net/peers/connection_tracker.h"
 #include "net/peers/multipart.h"
-#include "net/peers/visitors.h"
-#include "unit/node/door/nodes.h"
+#include "unit/node/ports/nodes.h"
 
 namespace cairn::net {
 namespace {
 
-using door::testing::Nodes;
+using ports::testing::Nodes;
 using testing::RawConnection;
 
 /// Two nodes, whose keys are those of `node_keys`.
@@ -124,12 +124,12 @@ TEST_P(PeerSocketsTest, TwoLivesOfOneNodeAreBothHeardAndNamedByTheirAddresses) {
   auto twin = PeerNetwork::Open(options).value();
   const auto heard = [&](std::uint64_t life) {
     return std::ranges::count(nodes()[2].messages, life,
-                              [](const replica::Inbound& got) { return got.stamp.life; }) >= 100;
+                              [](const replica::Inbound& got) { return got.stamp.run_id; }) >= 100;
   };
   nodes()[2].messages.clear();
   ASSERT_TRUE(nodes().RunUntil([&] {
-    twin->Look();
-    twin->Tend();
+    twin->Poll();
+    twin->Tick();
     twin->Send({.to = 2, .message = paxos::Fetch{1, 1}}, {2, 1}, {});
     nodes().Send(1, 2, 1);
     return heard(1) && heard(2);
@@ -206,7 +206,7 @@ TEST_P(PeerSocketsTest, GarbageAtEveryStageOfTheHandshakeAbortsNothing) {
 
 TEST_P(PeerSocketsTest, StrangersAreBoundedInNumberAndCostNoNodeItsConnection) {
   std::list<RawConnection> strangers;
-  for (std::size_t i = 0; i < 2 * Visitors::kMostStrangers; ++i) {
+  for (std::size_t i = 0; i < 2 * ConnectionTracker::kMaxUnauthenticated; ++i) {
     strangers.emplace_back(nodes()[2].options.peer_port);
   }
   // The newest stay until the time for their handshake is over.
@@ -215,7 +215,7 @@ TEST_P(PeerSocketsTest, StrangersAreBoundedInNumberAndCostNoNodeItsConnection) {
   const std::uint64_t unsent = nodes()[1].unsent();
   EXPECT_TRUE(nodes().RunUntil([&] {
     nodes().Send(1, 2, 1);
-    return nodes()[2].peers->traffic().connections <= Visitors::kMostStrangers + 2;
+    return nodes()[2].peers->traffic().connections <= ConnectionTracker::kMaxUnauthenticated + 2;
   }));
   EXPECT_EQ(nodes()[1].unsent(), unsent);
 }
@@ -274,7 +274,7 @@ TEST_F(PeerKeysTest, AKeyThatAReloadReplacesIsCutOffAndTheNewOneIsAdmitted) {
   nodes()[2].messages.clear();
   ASSERT_TRUE(nodes().RunUntil([&] {
     nodes().Send(1, 2, 1);
-    return Warned(2, node_keys_.at(1).public_key.Text() + " is not in the cluster file");
+    return Warned(2, node_keys_.at(1).public_key.ToBase64() + " is not in the cluster file");
   }));
   EXPECT_TRUE(nodes()[2].messages.empty());
   nodes()[1].options.key = next;

@@ -16,10 +16,10 @@
 namespace cairn::net {
 namespace {
 
-constexpr Listener::Bounds kSmallPort = {.max_frame_bytes = std::size_t{2} << 20,
-                                         .most_held = std::size_t{4} << 20,
-                                         .most_unsent = std::size_t{8} << 20,
-                                         .most_connections = 20};
+constexpr Listener::Limits kSmallPort = {.max_frame_bytes = std::size_t{2} << 20,
+                                         .max_input_bytes = std::size_t{4} << 20,
+                                         .max_unsent_bytes = std::size_t{8} << 20,
+                                         .max_connections = 20};
 
 class CurveTest : public ::testing::Test {
  protected:
@@ -29,7 +29,7 @@ class CurveTest : public ::testing::Test {
     admission->own = server_;
     admission->known = {client_.public_key};
     admission->plain = plain;
-    admission->says_why = true;
+    admission->sends_reason = true;
     listener_->SetAdmission(std::move(admission));
   }
   zmq::socket_t Dial(const std::optional<DialKeys>& keys,
@@ -49,17 +49,17 @@ class CurveTest : public ::testing::Test {
       }
       pollfd item{listener_->descriptor(), POLLIN, 0};
       (void)poll(&item, 1, listener_->MayReceive() ? 0 : 1);
-      listener_->Look();
-      listener_->Tend();
-      for (auto next = listener_->Receive(); next != Listener::Next::kNone;
+      listener_->Poll();
+      listener_->Tick();
+      for (auto next = listener_->Receive(); next != Listener::ReceiveResult::kNone;
            next = listener_->Receive()) {
-        if (next == Listener::Next::kMessage) {
+        if (next == Listener::ReceiveResult::kMessage) {
           heard_ = listener_->body();
           key_ = listener_->key();
           ZmtpFrame frame;
           std::ranges::copy(heard_, frame.Allocate(heard_.size()));
           EXPECT_TRUE(listener_->Send(listener_->from(), std::move(frame), listener_->delimited()));
-        } else if (next == Listener::Next::kDenied) {
+        } else if (next == Listener::ReceiveResult::kDenied) {
           ++denied_;
         }
       }
@@ -196,15 +196,15 @@ TEST_F(CurveTest, StrangersNeverTakeThePlaceOfWhoHasIntroducedHimself) {
   zmq::socket_t socket = Dial(Keys());
   EXPECT_EQ(Echo(socket, "before"), "before");
   std::vector<std::unique_ptr<testing::RawConnection>> strangers;
-  for (std::size_t i = 0; i < 3 * kSmallPort.most_connections; ++i) {
+  for (std::size_t i = 0; i < 3 * kSmallPort.max_connections; ++i) {
     strangers.push_back(std::make_unique<testing::RawConnection>(port_));
     if (i % 2 == 0) {
       strangers.back()->Say(std::string("\xff\0\0\0\0\0\0\0\1\x7f\3\1", 12));
     }
     EXPECT_TRUE(Until([] { return true; }));
-    listener_->Look();
+    listener_->Poll();
   }
-  EXPECT_LE(listener_->traffic().connections, kSmallPort.most_connections);
+  EXPECT_LE(listener_->traffic().connections, kSmallPort.max_connections);
   EXPECT_EQ(Echo(socket, "after"), "after");
   zmq::socket_t newcomer = Dial(Keys());
   EXPECT_EQ(Echo(newcomer, "new"), "new");

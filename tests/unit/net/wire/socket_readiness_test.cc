@@ -7,46 +7,46 @@ namespace {
 
 TEST(SocketReadinessTest, TellsOnlyAfterALookThatFoundNothing) {
   SocketReadiness bell;
-  EXPECT_FALSE(bell.tells());
-  bell.Looked(true);
-  EXPECT_FALSE(bell.tells());
-  bell.Looked(false);
-  EXPECT_TRUE(bell.tells());
+  EXPECT_FALSE(bell.is_armed());
+  bell.OnChecked(true);
+  EXPECT_FALSE(bell.is_armed());
+  bell.OnChecked(false);
+  EXPECT_TRUE(bell.is_armed());
 }
 
 TEST(SocketReadinessTest, TellsNoMoreAfterAnyOtherCall) {
   SocketReadiness bell;
-  bell.Looked(false);
-  bell.Disturbed();
-  EXPECT_FALSE(bell.tells());
-  EXPECT_FALSE(bell.TakeSilence());
+  bell.OnChecked(false);
+  bell.Invalidate();
+  EXPECT_FALSE(bell.is_armed());
+  EXPECT_FALSE(bell.ConsumeIdle());
 }
 
 TEST(SocketReadinessTest, AWaitThatHeardNothingSavesOneLook) {
   SocketReadiness bell;
-  bell.Looked(false);
-  EXPECT_FALSE(bell.TakeSilence());
-  bell.Waited(false);
-  EXPECT_TRUE(bell.tells());
-  EXPECT_TRUE(bell.TakeSilence());
-  EXPECT_FALSE(bell.TakeSilence());
-  EXPECT_TRUE(bell.tells());
+  bell.OnChecked(false);
+  EXPECT_FALSE(bell.ConsumeIdle());
+  bell.OnWaited(false);
+  EXPECT_TRUE(bell.is_armed());
+  EXPECT_TRUE(bell.ConsumeIdle());
+  EXPECT_FALSE(bell.ConsumeIdle());
+  EXPECT_TRUE(bell.is_armed());
 }
 
 TEST(SocketReadinessTest, AWaitThatHeardSomethingAsksForALook) {
   SocketReadiness bell;
-  bell.Looked(false);
-  bell.Waited(true);
-  EXPECT_FALSE(bell.tells());
-  EXPECT_FALSE(bell.TakeSilence());
+  bell.OnChecked(false);
+  bell.OnWaited(true);
+  EXPECT_FALSE(bell.is_armed());
+  EXPECT_FALSE(bell.ConsumeIdle());
 }
 
 TEST(SocketReadinessTest, SilenceIsOverWithTheNextCall) {
   SocketReadiness bell;
-  bell.Looked(false);
-  bell.Waited(false);
-  bell.Disturbed();
-  EXPECT_FALSE(bell.TakeSilence());
+  bell.OnChecked(false);
+  bell.OnWaited(false);
+  bell.Invalidate();
+  EXPECT_FALSE(bell.ConsumeIdle());
 }
 
 }  // namespace

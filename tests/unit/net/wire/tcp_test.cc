@@ -67,7 +67,7 @@ TEST(TcpTest, SmallMessagesLeaveAtOnceAndADeadPeerIsNoticed) {
                       Option(fd, IPPROTO_TCP, TCP_KEEPINTVL) * Option(fd, IPPROTO_TCP, TCP_KEEPCNT);
   EXPECT_LE(silence, 30) << "seconds";
   EXPECT_LE(Option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT), 30'000) << "milliseconds";
-  QueueLittle(fd);
+  LimitKernelSendQueue(fd);
   EXPECT_GT(Option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT), 0) << "no limit";
   EXPECT_LE(Option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT), 1 << 20) << "bytes";
   ::close(fd);
@@ -75,14 +75,14 @@ TEST(TcpTest, SmallMessagesLeaveAtOnceAndADeadPeerIsNoticed) {
 
 TEST(TcpTest, AddressesAreWrittenAsPeopleWriteThem) {
   const sockaddr_in four = testing::Loopback(5001);
-  EXPECT_EQ(AddressText(StorageOf(&four, sizeof four), sizeof four), "127.0.0.1");
-  EXPECT_EQ(EndpointText(StorageOf(&four, sizeof four), sizeof four), "127.0.0.1:5001");
+  EXPECT_EQ(FormatIpAddress(StorageOf(&four, sizeof four), sizeof four), "127.0.0.1");
+  EXPECT_EQ(FormatIpEndpoint(StorageOf(&four, sizeof four), sizeof four), "127.0.0.1:5001");
   sockaddr_in6 six{};
   six.sin6_family = AF_INET6;
   six.sin6_port = htons(5002);
   six.sin6_addr = in6addr_loopback;
-  EXPECT_EQ(EndpointText(StorageOf(&six, sizeof six), sizeof six), "::1:5002");
-  EXPECT_EQ(AddressText({}, 0), "an unknown address");
+  EXPECT_EQ(FormatIpEndpoint(StorageOf(&six, sizeof six), sizeof six), "::1:5002");
+  EXPECT_EQ(FormatIpAddress({}, 0), "an unknown address");
 }
 
 TEST(TcpTest, TheLimitOnOpenFilesIsRaisedAsFarAsItGoes) {

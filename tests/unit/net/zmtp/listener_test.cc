@@ -11,7 +11,7 @@ namespace cairn::net {
 namespace {
 
 using testing::RawConnection;
-using Next = Listener::Next;
+using Next = Listener::ReceiveResult;
 
 std::string Part(std::string_view body) {
   return std::string(1, '\0') + static_cast<char>(body.size()) + std::string(body);
@@ -29,7 +29,7 @@ class ListenerTest : public ::testing::Test {
  protected:
   static constexpr std::size_t kMiB = std::size_t{1} << 20;
 
-  void Listen(const Listener::Bounds& bounds) {
+  void Listen(const Listener::Limits& bounds) {
     port_ = testing::FreePort();
     listener_ = Listener::Open(bounds, "127.0.0.1", port_, "port").value();
   }
@@ -42,8 +42,8 @@ class ListenerTest : public ::testing::Test {
       }
       pollfd item{listener_->descriptor(), POLLIN, 0};
       (void)poll(&item, 1, 1);
-      listener_->Look();
-      listener_->Tend();
+      listener_->Poll();
+      listener_->Tick();
     } while (std::chrono::steady_clock::now() < until);
     return {};
   }
@@ -63,10 +63,10 @@ class ListenerTest : public ::testing::Test {
   std::unique_ptr<Listener> listener_;
 };
 
-constexpr Listener::Bounds kBounds = {.max_frame_bytes = std::size_t{1} << 20,
-                                      .most_held = std::size_t{2} << 20,
-                                      .most_unsent = std::size_t{8} << 20,
-                                      .most_connections = 100};
+constexpr Listener::Limits kBounds = {.max_frame_bytes = std::size_t{1} << 20,
+                                      .max_input_bytes = std::size_t{2} << 20,
+                                      .max_unsent_bytes = std::size_t{8} << 20,
+                                      .max_connections = 100};
 
 TEST_F(ListenerTest, ConnectionsTakeTurnsHoweverMuchOneSays) {
   Listen(kBounds);
@@ -101,7 +101,7 @@ TEST_F(ListenerTest, WhoDoesNotReadIsCutOffWhenMemoryIsShortAndNobodyElse) {
   for (int i = 0; i < 20; ++i) {
     EXPECT_TRUE(Say(to_deaf, kMiB));
   }
-  EXPECT_GT(listener_->unsent(to_deaf), kBounds.most_unsent / 2);
+  EXPECT_GT(listener_->unsent(to_deaf), kBounds.max_unsent_bytes / 2);
   ASSERT_TRUE(Until([&] { return !listener_->Has(to_deaf); }));
   EXPECT_EQ(listener_->unsent(), 0U);
   EXPECT_FALSE(Say(to_deaf, 1)) << "and it is said that nobody is there";
@@ -123,8 +123,8 @@ TEST_F(ListenerTest, LargeFramesWaitForMemoryAndOneThatStandsStillMakesRoom) {
 }
 
 TEST_F(ListenerTest, OneMoreConnectionThanThereMayBeEndsTheOneThatIsSilentForLongest) {
-  Listener::Bounds bounds = kBounds;
-  bounds.most_connections = 3;
+  Listener::Limits bounds = kBounds;
+  bounds.max_connections = 3;
   Listen(bounds);
   std::vector<std::unique_ptr<RawConnection>> connections;
   for (const char* name : {"a", "b", "c", "d", "e"}) {

@@ -16,10 +16,10 @@ std::string Greeting() { return ZmtpGreeting(); }
 
 void Give(ZmtpReader& reader, std::string_view bytes) {
   while (!bytes.empty()) {
-    const std::span<char> room = reader.Room();
+    const std::span<char> room = reader.PrepareBuffer();
     const std::size_t some = std::min(room.size(), bytes.size());
     std::copy_n(bytes.begin(), some, room.begin());
-    reader.Received(some);
+    reader.OnReceived(some);
     bytes.remove_prefix(some);
   }
 }
@@ -43,23 +43,23 @@ std::string Long(std::uint64_t size) {
 std::vector<std::string> TakeAll(ZmtpReader& reader) {
   std::vector<std::string> taken;
   while (true) {
-    switch (reader.Take()) {
-      case ZmtpReader::Next::kNothing:
+    switch (reader.Parse()) {
+      case ZmtpReader::ParseResult::kIncomplete:
         return taken;
-      case ZmtpReader::Next::kMessage:
+      case ZmtpReader::ParseResult::kMessage:
         taken.emplace_back((reader.delimited() ? "|" : "") + std::string(reader.body()));
         break;
-      case ZmtpReader::Next::kRefused:
+      case ZmtpReader::ParseResult::kRefused:
         taken.emplace_back("-");
         break;
-      case ZmtpReader::Next::kPing:
+      case ZmtpReader::ParseResult::kPing:
         taken.emplace_back("?" + std::string(reader.body()));
         break;
-      case ZmtpReader::Next::kAnswer:
-      case ZmtpReader::Next::kDenied:  // curve_test.cc has the ports with keys
+      case ZmtpReader::ParseResult::kHandshakeReply:
+      case ZmtpReader::ParseResult::kDenied:  // curve_test.cc has the ports with keys
         taken.emplace_back("=");
         break;
-      case ZmtpReader::Next::kBroken:
+      case ZmtpReader::ParseResult::kBroken:
         taken.emplace_back("!");
         return taken;
     }
@@ -80,7 +80,7 @@ TEST(ZmtpTest, MessagesComeWhateverPiecesTheyComeIn) {
       std::ranges::move(TakeAll(reader), std::back_inserter(taken));
     }
     EXPECT_EQ(taken, (Strings{"one", "|two", "", big, "?", "last"})) << piece;
-    EXPECT_EQ(reader.held(), 0U);
+    EXPECT_EQ(reader.buffered(), 0U);
     reader.Release();
     EXPECT_EQ(reader.capacity(), 0U) << "a connection that is silent keeps no memory";
   }
@@ -126,7 +126,7 @@ TEST(ZmtpTest, TwistedBytesNeverTakeMoreMemoryThanAFrame) {
     random.Flip(bytes);
     Give(reader, bytes);
     (void)TakeAll(reader);
-    (void)reader.Room();
+    (void)reader.PrepareBuffer();
     EXPECT_LT(reader.capacity(), 64U * 1024);
   }
 }
@@ -139,7 +139,7 @@ TEST(ZmtpTest, WhatAFrameWritesAReaderReads) {
       std::copy(body.begin(), body.end(), frame.Allocate(size));
       ZmtpReader reader(kMost);
       Give(reader, Greeting());
-      Give(reader, frame.Close(delimited));
+      Give(reader, frame.Finish(delimited));
       EXPECT_EQ(TakeAll(reader), Strings{(delimited ? "|" : "") + body});
     }
   }

@@ -21,7 +21,7 @@ class ArchiveTest : public storage::BaseStage {
     return storage::ListNames(folder_).value();
   }
   [[nodiscard]] backup::FileEnd EndOf(const std::string& name) const {
-    return backup::ReadFileEnd(backup::SourceOf(name, storage::ReadFile(folder_ + "/" + name)),
+    return backup::ReadFileEnd(backup::MemorySource(name, storage::ReadFile(folder_ + "/" + name)),
                                [](std::uint64_t) {})
         .value();
   }
@@ -30,7 +30,7 @@ class ArchiveTest : public storage::BaseStage {
 };
 
 TEST_F(ArchiveTest, EachFileHasTheBlocksFromOneBaseToTheNext) {
-  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(PrepareArchiveFolder(folder_).ok());
   ASSERT_TRUE(storage::ReplaceFile(folder_ + "/0-7.cairn.new", "left by a kill").ok());
   {
     DurableState node = StartAt(kBase);
@@ -48,12 +48,12 @@ TEST_F(ArchiveTest, EachFileHasTheBlocksFromOneBaseToTheNext) {
 }
 
 TEST_F(ArchiveTest, NodesThatShareTheFolderLeaveEachOthersDraftsAlone) {
-  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(PrepareArchiveFolder(folder_).ok());
   const DurableState node = StartAt(kTip);
   bool met = false;
   const Status written = WriteArchive(folder_, *node.ledger, kBase, [&](std::size_t) {
     if (!std::exchange(met, true)) {
-      EXPECT_EQ(CheckArchive(folder_).message(), "");
+      EXPECT_EQ(PrepareArchiveFolder(folder_).message(), "");
       EXPECT_TRUE(Contains(Archive(node, kBase), "another process is writing"));
       EXPECT_EQ(Archive(node, kTip).message(), "");
     }
@@ -65,7 +65,7 @@ TEST_F(ArchiveTest, NodesThatShareTheFolderLeaveEachOthersDraftsAlone) {
 }
 
 TEST_F(ArchiveTest, WithoutLocksANodeNeitherPublishesNorRemovesTheDraftOfAnother) {
-  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(PrepareArchiveFolder(folder_).ok());
   const DurableState node = StartAt(kBase);
   const std::string draft = folder_ + "/0-300.cairn.new";
   const Status written = WriteArchive(folder_, *node.ledger, kBase, [&](std::size_t) {
@@ -76,10 +76,10 @@ TEST_F(ArchiveTest, WithoutLocksANodeNeitherPublishesNorRemovesTheDraftOfAnother
 }
 
 TEST_F(ArchiveTest, NodesWithOneProcessIdCheckTheFolderAtOnce) {
-  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(PrepareArchiveFolder(folder_).ok());
   const auto check = [this] {
     for (int round = 0; round < 200; ++round) {
-      ASSERT_EQ(CheckArchive(folder_).message(), "");
+      ASSERT_EQ(PrepareArchiveFolder(folder_).message(), "");
     }
   };
   std::thread other(check);
@@ -91,12 +91,12 @@ TEST_F(ArchiveTest, NodesWithOneProcessIdCheckTheFolderAtOnce) {
 TEST_F(ArchiveTest, RefusesAPlaceThatItCannotUse) {
   const DurableState node = StartAt(kBase);
   EXPECT_EQ(Archive(node, kBase).code(), Code::kOther);  // The folder is gone.
-  ASSERT_TRUE(CheckArchive(folder_).ok());
+  ASSERT_TRUE(PrepareArchiveFolder(folder_).ok());
   const std::string file = folder_ + "/0-300.cairn";
   ASSERT_TRUE(storage::ReplaceFile(file, "other").ok());
   EXPECT_TRUE(Contains(Archive(node, kBase), "is in the way"));
   EXPECT_EQ(storage::ReadFile(file), "other");
-  EXPECT_EQ(CheckArchive(file).code(), Code::kUsage);
+  EXPECT_EQ(PrepareArchiveFolder(file).code(), Code::kUsage);
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ TEST(CheckpointerTest, EachNodeKeepsOneFileAndNoEffectsBelowItsBase) {
       ASSERT_TRUE(nodes.RunUntil([&] {
         return nodes[id].Report().replica.base == base &&
                storage::ListCheckpoints(nodes.DirectoryOf(id)).value() == std::vector{base} &&
-               !nodes.memory(id).state->Get(kv::Effects::RowKey(base));
+               !nodes.memory(id).state->Get(kv::EffectsRecorder::RowKey(base));
       }));
       EXPECT_EQ(nodes[id].machine().Get("a")->value, value);
     }
@@ -44,8 +44,8 @@ TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuor
 
   const Slot base = nodes.Prune(leader);
   const auto restart_when_it_says = [&](const std::string& words) {
-    ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].must_restart().has_value(); }));
-    EXPECT_NE(nodes[wrong].must_restart()->find(words), std::string::npos);
+    ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].restart_reason().has_value(); }));
+    EXPECT_NE(nodes[wrong].restart_reason()->find(words), std::string::npos);
     nodes.Crash(wrong);
     nodes.Start();
     ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].machine().Get("a").has_value(); }));
@@ -59,7 +59,7 @@ TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuor
 
   std::filesystem::remove_all(nodes.DirectoryOf(wrong) + "/quarantine");
   EXPECT_TRUE(nodes.RunUntil([&] { return nodes[wrong].Report().differed == 0; }));
-  EXPECT_FALSE(nodes[wrong].must_restart().has_value());
+  EXPECT_FALSE(nodes[wrong].restart_reason().has_value());
 }
 
 }  // namespace

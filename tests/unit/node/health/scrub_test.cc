@@ -121,11 +121,11 @@ TEST_F(ScrubTest, BlocksThatAreDecidedAndNotYetDurableAreNotLookedFor) {
   }
   scrub.SetTop(LogOf(chain_));  // like a node that has learned blocks but not yet committed them
   ExpectSound(&scrub);
-  EXPECT_EQ(scrub.all(), 10U);
+  EXPECT_EQ(scrub.total(), 10U);
   ledger_->Commit(Decide(1, {chain_.begin() + 11, chain_.end()}));
   scrub.SetTop(LogOf(chain_));
   ExpectSound(&scrub);
-  EXPECT_EQ(scrub.all(), 20U);
+  EXPECT_EQ(scrub.total(), 20U);
 }
 
 TEST_F(ScrubTest, PassesBesideCommitsFindASoundLedgerSound) {
@@ -152,7 +152,7 @@ TEST_F(ScrubTest, PassesBesideCommitsFindASoundLedgerSound) {
   ExpectSound(&scrub);
   scrub.SetTop(log);
   ExpectSound(&scrub);
-  EXPECT_EQ(scrub.all(), log.decided());
+  EXPECT_EQ(scrub.total(), log.decided());
 }
 
 TEST_F(ScrubTest, WhatIsDamagedIsFound) {
@@ -165,7 +165,7 @@ TEST_F(ScrubTest, WhatIsDamagedIsFound) {
   std::optional<Scrub::Damage> damage;
   ASSERT_TRUE(Passes(&scrub, &damage));
   ASSERT_TRUE(damage);
-  EXPECT_FALSE(damage->of_state);
+  EXPECT_FALSE(damage->in_state);
   EXPECT_EQ(damage->problem.code(), Code::kIntegrity);
   EXPECT_NE(damage->problem.message().find("slot 5 "), std::string::npos);
 }
@@ -180,15 +180,15 @@ TEST_F(ScrubTest, AReadThatFailsIsNoDamageAndTheNextPassTriesAgain) {
   files->unreadable = true;
   {
     Scrub scrub(ledger_.get(), state_.get(), LogOf(chain_), 0);
-    ASSERT_TRUE(testing::Until([&] { return scrub.trouble().has_value(); },
+    ASSERT_TRUE(testing::Until([&] { return scrub.read_error().has_value(); },
                                [] { std::this_thread::yield(); }));
-    EXPECT_NE(scrub.trouble()->message().find("Too many open files"), std::string::npos)
-        << scrub.trouble()->message();
+    EXPECT_NE(scrub.read_error()->message().find("Too many open files"), std::string::npos)
+        << scrub.read_error()->message();
     EXPECT_FALSE(scrub.TakeDamage());
     EXPECT_EQ(scrub.passes(), 0U);
     files->unreadable = false;
     ExpectSound(&scrub);
-    EXPECT_FALSE(scrub.trouble());
+    EXPECT_FALSE(scrub.read_error());
   }
   ledger_.reset();
   state_.reset();

@@ -22,7 +22,7 @@ class EtcdMetricsTest : public ::testing::Test {
     const std::size_t at = text.find("\n" + series + " ");
     return at == std::string::npos ? -1 : std::stod(text.substr(at + series.size() + 2));
   }
-  double ShareOfQuota(const EtcdMetrics::Beside& beside) {
+  double ShareOfQuota(const EtcdMetrics::Extras& beside) {
     metrics_.Set(report_, beside);
     return Value("etcd_mvcc_db_total_size_in_bytes") / Value("etcd_server_quota_backend_bytes");
   }
@@ -38,11 +38,11 @@ class EtcdMetricsTest : public ::testing::Test {
 };
 
 TEST_F(EtcdMetricsTest, TheQuotaIsReachedWhenTheNodeTakesNoNewBlocks) {
-  EXPECT_EQ(ShareOfQuota({.free = kDiskReserveBytes + 10 * kGiB}), 0.5);
-  EXPECT_EQ(ShareOfQuota({.free = kDiskReserveBytes + kGiB, .kept = kGiB}), 1);
-  EXPECT_EQ(ShareOfQuota({.free = 0}), 1);
+  EXPECT_EQ(ShareOfQuota({.free_bytes = kDiskReserveBytes + 10 * kGiB}), 0.5);
+  EXPECT_EQ(ShareOfQuota({.free_bytes = kDiskReserveBytes + kGiB, .extra_reserve = kGiB}), 1);
+  EXPECT_EQ(ShareOfQuota({.free_bytes = 0}), 1);
   report_.replica.full = true;
-  EXPECT_EQ(ShareOfQuota({.free = kDiskRoomBytes - 1}), 1);
+  EXPECT_EQ(ShareOfQuota({.free_bytes = kDiskRoomBytes - 1}), 1);
 }
 
 TEST_F(EtcdMetricsTest, OnlyCompactedBlocksThatNobodyPrunesAreNotInUse) {
@@ -55,8 +55,8 @@ TEST_F(EtcdMetricsTest, OnlyCompactedBlocksThatNobodyPrunesAreNotInUse) {
 TEST_F(EtcdMetricsTest, AWriteThatWasDecidedIsNoFailedProposal) {
   for (const Code code :
        {Code::kOk, Code::kConditionFailed, Code::kUnavailable, Code::kUnknownOutcome}) {
-    own_->Answered(Asked::kWrite, code, 1);
-    own_->Answered(Asked::kRead, code, 1);
+    own_->RecordRequest(RequestKind::kWrite, code, 1);
+    own_->RecordRequest(RequestKind::kRead, code, 1);
   }
   EXPECT_EQ(Value("etcd_server_proposals_failed_total"), 2);
 }
@@ -81,7 +81,7 @@ TEST_F(EtcdMetricsTest, OnlyANewEchoOfThisLifeIsARoundTrip) {
     beat.sent = sent;
     beat.echo = echo;
     beat.held = 100;
-    metrics_.Heard(2, beat, 1'000, now);
+    metrics_.OnHeartbeat(2, beat, 1'000, now);
   };
   hear(1, 0, 2'000);
   hear(2, 999, 2'000);

@@ -17,7 +17,7 @@ std::string Line(const std::string& text, const std::string& begin) {
 TEST(MetricsTest, EveryFamilyIsExplainedOnceAndNoSampleComesTwice) {
   Metrics metrics("/nowhere");
   metrics.Set(2, {.up = true, .behind = 3, .round_trip = 250});
-  metrics.Answered(Asked::kWrite, Code::kFull, 5);
+  metrics.RecordRequest(RequestKind::kWrite, Code::kFull, 5);
   std::map<std::string, std::string> types;
   std::set<std::string> samples;
   std::istringstream lines(metrics.Text());
@@ -44,9 +44,9 @@ TEST(MetricsTest, EveryFamilyIsExplainedOnceAndNoSampleComesTwice) {
 
 TEST(MetricsTest, CountsRequestsByResultAndTime) {
   Metrics metrics("/nowhere");
-  metrics.Answered(Asked::kWrite, Code::kOk, 16);
-  metrics.Answered(Asked::kWrite, Code::kOk, 17);
-  metrics.Answered(Asked::kWrite, Code::kUnavailable, 60'000'000);
+  metrics.RecordRequest(RequestKind::kWrite, Code::kOk, 16);
+  metrics.RecordRequest(RequestKind::kWrite, Code::kOk, 17);
+  metrics.RecordRequest(RequestKind::kWrite, Code::kUnavailable, 60'000'000);
   const std::string text = metrics.Text();
   EXPECT_EQ(Line(text, R"(cairn_requests_total{operation="write",result="ok"})"),
             R"(cairn_requests_total{operation="write",result="ok"} 2)");

@@ -12,7 +12,7 @@ namespace cairn::node {
 namespace {
 
 using api::TraceEvent;
-using api::TraceVerb;
+using api::TraceEventType;
 using testing::Nodes;
 
 /// A cluster whose node 1 is traced.
@@ -27,7 +27,7 @@ class NodeTraceTest : public ::testing::Test {
   std::vector<TraceEvent> Read(NodeId node, api::TraceCall call = {.within = kSecond}) {
     std::vector<TraceEvent> events;
     for (std::size_t got = api::kMostTraceEvents; got == api::kMostTraceEvents;) {
-      const api::TracePart part = nodes_[node].trace().Tell(call);
+      const api::TracePart part = nodes_[node].trace().ServePoll(call);
       events.insert(events.end(), part.events.begin(), part.events.end());
       got = part.events.size();
       call.life = life_ = part.life;
@@ -36,9 +36,9 @@ class NodeTraceTest : public ::testing::Test {
     }
     return events;
   }
-  static std::size_t Place(const std::vector<TraceEvent>& events, TraceVerb verb, Slot slot) {
+  static std::size_t Place(const std::vector<TraceEvent>& events, TraceEventType verb, Slot slot) {
     const auto found = std::ranges::find_if(
-        events, [&](const TraceEvent& event) { return event.verb == verb && event.slot >= slot; });
+        events, [&](const TraceEvent& event) { return event.type == verb && event.slot >= slot; });
     return static_cast<std::size_t>(found - events.begin());
   }
 
@@ -53,13 +53,13 @@ TEST_F(NodeTraceTest, AWriteIsProposedSyncedAndDecidedInThisOrder) {
   (void)Read(leader_);
   const Slot slot = nodes_.Put(leader_, "key", "value").slot;
   const std::vector<TraceEvent> events = Read(leader_, {api::kTraceAll, life_, last_, 0});
-  const std::size_t accept = Place(events, TraceVerb::kAccept, slot);
-  const std::size_t synced = Place(events, TraceVerb::kSynced, slot);
-  const std::size_t decided = Place(events, TraceVerb::kDecided, slot);
+  const std::size_t accept = Place(events, TraceEventType::kAccept, slot);
+  const std::size_t synced = Place(events, TraceEventType::kSynced, slot);
+  const std::size_t decided = Place(events, TraceEventType::kDecided, slot);
   ASSERT_LT(decided, events.size());
   EXPECT_LT(accept, synced);
   EXPECT_LT(synced, decided);
-  EXPECT_GE(std::popcount(events[decided].by), 2);
+  EXPECT_GE(std::popcount(events[decided].accepted_by), 2);
   EXPECT_TRUE(std::ranges::is_sorted(events, {}, &TraceEvent::time));
 }
 
@@ -72,7 +72,7 @@ TEST_F(NodeTraceTest, AClientIsToldOverTheWireWhatIsNewAndOfItsKindOnly) {
       nodes_.Call(leader_, api::TraceCall{api::kTraceDisk, first.life, first.last, 0}));
   ASSERT_FALSE(next.events.empty());
   for (const TraceEvent& event : next.events) {
-    EXPECT_EQ(event.verb, TraceVerb::kSynced);
+    EXPECT_EQ(event.type, TraceEventType::kSynced);
   }
 }
 
@@ -80,38 +80,38 @@ TEST_F(NodeTraceTest, AFloodIsCountedAndTheCountIsToldWhenTheSecondIsOver) {
   Trace& trace = nodes_[1].trace();
   (void)Read(1);
   const std::vector<replica::Outbound> probes(3000, {2, paxos::Probe{{1, 1, 1}, 1}});
-  trace.Sends(probes);
+  trace.OnSend(probes);
   const auto flood = Read(1, {api::kTracePeers, life_, last_, 0});
   EXPECT_GT(flood.size(), 900U);
   EXPECT_LE(flood.size(), 1000U);
-  EXPECT_NE(flood.back().verb, TraceVerb::kMorePeers);
-  trace.Turned(system::MonotonicNow() + kSecond);
+  EXPECT_NE(flood.back().type, TraceEventType::kMorePeers);
+  trace.OnTurnEnd(system::MonotonicNow() + kSecond);
   const auto more = Read(1, {api::kTracePeers, life_, last_, 0});
   ASSERT_EQ(more.size(), 1U);
-  EXPECT_EQ(more[0].verb, TraceVerb::kMorePeers);
+  EXPECT_EQ(more[0].type, TraceEventType::kMorePeers);
   EXPECT_GE(more[0].count, 2000U);
 }
 
 TEST_F(NodeTraceTest, WhoStoppedAskingLearnsThatSomethingIsMissing) {
   (void)Read(1);
   EXPECT_FALSE(gap_);
-  nodes_[1].trace().Turned(~Micros{0} / 2);  // the trace no longer has a reader
+  nodes_[1].trace().OnTurnEnd(~Micros{0} / 2);  // the trace no longer has a reader
   (void)Read(1, {api::kTraceAll, life_, last_, 0});
   EXPECT_TRUE(gap_);
 }
 
 TEST_F(NodeTraceTest, TheConsoleGetsEachEventOnce) {
   Trace& trace = nodes_[leader_].trace();
-  EXPECT_TRUE(trace.TakeForConsole().empty());
-  trace.ShowAtConsole(api::kTraceDisk);
+  EXPECT_TRUE(trace.TakeConsoleEvents().empty());
+  trace.SetConsoleKinds(api::kTraceDisk);
   (void)nodes_.Put(leader_, "key", "value");
-  const std::vector<TraceEvent> events = trace.TakeForConsole();
+  const std::vector<TraceEvent> events = trace.TakeConsoleEvents();
   ASSERT_FALSE(events.empty());
   EXPECT_TRUE(Contains(api::Describe(events[0]), "synced in ")) << api::Describe(events[0]);
-  EXPECT_TRUE(trace.TakeForConsole().empty());
-  trace.ShowAtConsole(0);
+  EXPECT_TRUE(trace.TakeConsoleEvents().empty());
+  trace.SetConsoleKinds(0);
   (void)nodes_.Put(leader_, "key", "value");
-  EXPECT_TRUE(trace.TakeForConsole().empty());
+  EXPECT_TRUE(trace.TakeConsoleEvents().empty());
 }
 
 }  // namespace

@@ -44,10 +44,11 @@ TEST_F(PastWithBaseTest, ThePastFollowsTheBaseAndARestart) {
   const Slot base = nodes_.Prune(1);
   nodes_.Put(1, "a", "5");
   const kv::Table& state = *nodes_.memory(1).state;
-  ASSERT_TRUE(nodes_.RunUntil([&] { return !state.Get(kv::Effects::RowKey(base)); }));
+  ASSERT_TRUE(nodes_.RunUntil([&] { return !state.Get(kv::EffectsRecorder::RowKey(base)); }));
   for (int life = 0; life < 2; ++life) {
     EXPECT_EQ(Values(versions), (Texts{"5", "4"}));
-    api::RangeCall watch{.view = api::View::kChanges, .revision = second - 1, .goes_on = true};
+    api::RangeCall watch{
+        .view = api::View::kChanges, .revision = second - 1, .is_continuation = true};
     const auto refusal = std::get<api::Answer>(nodes_.Call(1, watch));
     EXPECT_EQ(refusal.code, Code::kCompacted);
     EXPECT_EQ(refusal.revision, second + 1);

@@ -14,11 +14,11 @@ namespace cairn::node {
 namespace {
 
 /// A door whose calls and replies a test handles itself.
-class ScriptedDoor final : public engine::QueuedClients<door::Door> {
+class ScriptedDoor final : public engine::QueuedClients<ports::ClientPort> {
  public:
   struct Replied {
     api::ReplyBody body;
-    door::NodeFacts facts;  // as they were told before the reply
+    ports::NodeFacts facts;  // as they were told before the reply
   };
 
   std::optional<engine::InboundCall> Next() override {
@@ -32,24 +32,24 @@ class ScriptedDoor final : public engine::QueuedClients<door::Door> {
   void Reply(const engine::ReturnAddress& to, const api::ReplyBody& body) override {
     EXPECT_TRUE(replies.emplace(to.call_id, Replied{body, facts}).second) << "a second reply";
   }
-  void SetFacts(const door::NodeFacts& now) override { facts = now; }
+  void SetFacts(const ports::NodeFacts& now) override { facts = now; }
   void ListInterrupted(std::vector<engine::ReturnAddress>* list) override { *list = hurried; }
 
-  void SetCallers(door::Callers /*callers*/, bool /*plain_links*/) override {}
+  void SetCallers(ports::Callers /*callers*/, bool /*plain_links*/) override {}
   void SetFormed(const Hash& /*block_1*/) override {}
   [[nodiscard]] std::uint64_t dropped() const override { return 0; }
   [[nodiscard]] std::uint64_t unsent() const override { return 0; }
   [[nodiscard]] int descriptor() const override { return -1; }
   [[nodiscard]] bool MayReceive() override { return false; }
-  void Look() override {}
-  void Tend() override {}
+  void Poll() override {}
+  void Tick() override {}
   void StayAlive() override {}
   [[nodiscard]] net::Traffic traffic() const override { return {}; }
 
   std::deque<engine::InboundCall> calls;
   std::map<std::uint64_t, Replied> replies;
   std::vector<engine::ReturnAddress> hurried;
-  door::NodeFacts facts;
+  ports::NodeFacts facts;
 };
 
 /// The service and the replica of a cluster of one node, without a network.
@@ -61,7 +61,7 @@ class ServiceTest : public ::testing::Test {
 
   void Turn() {
     replica_.Tick(now_ += 1'000, system::WallNow());
-    service_.TakeCalls(1'000, [] { return false; });
+    service_.HandleCalls(1'000, [] { return false; });
     replica::Effects effects = replica_.TakeEffects();
     if (effects.write.needed) {
       memory_.ledger->Commit(effects.write);
@@ -72,7 +72,7 @@ class ServiceTest : public ::testing::Test {
       answer.answer.slot += std::exchange(answer_ahead_, 0);
       service_.Answer(std::move(answer));
     }
-    service_.AnswerQuestions();
+    service_.EndTurn();
   }
   std::uint64_t Send(api::CallBody body, bool awaits_apply = false) {
     door_.calls.push_back({.address = {.call_id = ++last_id_},
@@ -169,14 +169,14 @@ TEST_F(ServiceTest, ADoorHasTheFactsBeforeTheReplyThatRestsOnThem) {
   const api::Answer put = Write(Op::kPut, "a", "2");
   EXPECT_EQ(
       door_.replies.at(last_id_).facts,
-      (door::NodeFacts{replica_.Report().ballot.round, 1, put.revision, 0, false, true, 0, 1}));
+      (ports::NodeFacts{replica_.Report().ballot.round, 1, put.revision, 0, false, true, 0, 1}));
   Write(Op::kCompact, "", api::EncodeCompaction(put.revision));
   EXPECT_EQ(door_.replies.at(last_id_).facts.compacted, put.revision);
 }
 
 TEST_F(ServiceTest, AHurriedWatchIsToldItsProgressInTheNextTurn) {
   const api::RangeCall watch{
-      .from = "a", .to = "b", .view = api::View::kChanges, .wait_ms = api::kMostWaitMs};
+      .from = "a", .to = "b", .view = api::View::kChanges, .wait_ms = api::kMaxWaitMs};
   const std::uint64_t hurried = Send(watch);
   Send(watch);
   const Revision revision = Write(Op::kPut, "other", "1").revision;
@@ -229,7 +229,8 @@ TEST_F(ServiceTest, AHundredRangesAreEachReadTwiceBesideWritesAndACompactionWith
   std::vector<Revision> revisions;
   for (int i = 0; i < 100; ++i) {
     Write(Op::kPut, "b", std::to_string(i));
-    revisions.push_back(Await<api::RangePart>(Send(api::RangeCall{.goes_on = true})).revision);
+    revisions.push_back(
+        Await<api::RangePart>(Send(api::RangeCall{.is_continuation = true})).revision);
   }
   Write(Op::kCompact, "", api::EncodeCompaction(Write(Op::kDel, "b", "").revision));
   for (int pass = 0; pass < 2; ++pass) {
@@ -237,7 +238,7 @@ TEST_F(ServiceTest, AHundredRangesAreEachReadTwiceBesideWritesAndACompactionWith
     ids.reserve(revisions.size());
     for (const Revision revision : revisions) {
       ids.push_back(Send(api::RangeCall{
-          .from = "b", .view = api::View::kAt, .revision = revision, .goes_on = true}));
+          .from = "b", .view = api::View::kAt, .revision = revision, .is_continuation = true}));
     }
     for (std::size_t i = 0; i < ids.size(); ++i) {
       EXPECT_EQ(Await<api::RangePart>(ids[i]).entries.at(0).value, std::to_string(i));
@@ -252,8 +253,8 @@ TEST_F(ServiceTest, LaterPagesOfAListUseTheKeptStateUntilItsRevisionIsCompacted)
   for (const char* key : {"a", "b", "c", "d"}) {
     Write(Op::kPut, key, "1");
   }
-  const auto first =
-      Await<api::RangePart>(Send(api::RangeCall{.limit = 1, .goes_on = true, .counts_rest = true}));
+  const auto first = Await<api::RangePart>(
+      Send(api::RangeCall{.limit = 1, .is_continuation = true, .counts_rest = true}));
   EXPECT_EQ(first.count, 4U);
   const Revision later = Write(Op::kDel, "d", "").revision;
   const api::RangeCall page{.from = "c",
@@ -281,7 +282,7 @@ TEST_F(ServiceTest, AWatchWithPreviousValuesPassesARevisionOfSeventyMegabytes) {
     ASSERT_EQ(part.previous.size(), 1U);
     ASSERT_TRUE(part.previous[0].value == value_of(key));
     call.revision = part.revision;
-    call.place = part.place;
+    call.change_offset = part.change_offset;
   }
   EXPECT_EQ(call.revision, deleted);
 }

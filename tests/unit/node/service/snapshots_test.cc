@@ -32,7 +32,10 @@ class SnapshotsTest : public ::testing::Test {
   }
   /// The call for the part that follows.
   static api::RangeCall After(const api::RangePart& part) {
-    return {.from = part.next, .view = api::View::kAt, .revision = part.revision, .goes_on = true};
+    return {.from = part.next,
+            .view = api::View::kAt,
+            .revision = part.revision,
+            .is_continuation = true};
   }
   /// Reads the parts after the first one, and expects them to have that letter.
   void ExpectRest(api::RangePart part, char letter) {
@@ -77,14 +80,14 @@ TEST_F(SnapshotsTest, MoreRangesThanStatesAreKeptAreReadFromTheIndex) {
 // The door for etcd's clients reads so many keys, and then counts the others.
 TEST_F(SnapshotsTest, ALimitedRangeThatGoesOnNeedsNoIndex) {
   PutAll('1');
-  const api::RangePart first = Read({.limit = 1, .goes_on = true});
+  const api::RangePart first = Read({.limit = 1, .is_continuation = true});
   PutAll('2');
   EXPECT_EQ(first.next, "");
   const api::RangePart rest = Read({.from = "b",
                                     .count_only = true,
                                     .view = api::View::kAt,
                                     .revision = first.revision,
-                                    .goes_on = true});
+                                    .is_continuation = true});
   EXPECT_EQ(rest.count, 2U);
   EXPECT_FALSE(HasIndex());
 }

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "refusals/refuse.h"
+#include "storage/checkpoints/checkpoint_builder.h"
 #include "storage/checkpoints/checkpoint_folder.h"
-#include "storage/checkpoints/new_checkpoint.h"
 #include "tests/unit/core/checkpoint/checkpoint_stage.h"
 #include "tests/unit/storage/temp_directory.h"
 
@@ -64,19 +64,19 @@ class CheckpointRefusalsTest : public testing::Test {
 
 TEST_F(CheckpointRefusalsTest, AWrittenFileIsSyncedAndReadBackBeforeItGetsItsName) {
   const auto store = [this] {
-    return NewCheckpoint::Write(temp_.path(), stage_.source()).status();
+    return CheckpointBuilder::Write(temp_.path(), stage_.source()).status();
   };
   EXPECT_EQ(FailEach(store, 1), "swsrns");
   EXPECT_EQ(FailEach(store, 1000), "swsrns");
 }
 
 TEST_F(CheckpointRefusalsTest, AFetchedFileIsSyncedAndReadBackBeforeItGetsItsName) {
-  const checkpoint::FileReader peer = checkpoint::FileReader::Of(bytes_).value();
+  const checkpoint::FileReader peer = checkpoint::FileReader::FromString(bytes_).value();
   const auto store = [&] {
-    const auto file = NewCheckpoint::Begin(temp_.path(), peer.index());
+    const auto file = CheckpointBuilder::Begin(temp_.path(), peer.index());
     Status status = file.status();
-    for (std::size_t part = 0; status.ok() && part < peer.index()->parts(); ++part) {
-      status = file.value()->Put(part, peer.ReadPart(part).value());
+    for (std::size_t part = 0; status.ok() && part < peer.index()->part_count(); ++part) {
+      status = file.value()->PutPart(part, peer.ReadPart(part).value());
     }
     return status.ok() ? file.value()->Finish().status() : status;
   };

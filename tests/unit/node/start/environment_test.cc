@@ -74,8 +74,8 @@ class EnvironmentTest : public ::testing::Test {
 
   int Start(const std::string& directory) {
     Said said;
-    StartUpTalk talk = said.Talk();
-    talk.say = [](const std::string& line) { std::cerr << line + "\n"; };
+    StartUpCallbacks talk = said.Talk();
+    talk.warn = [](const std::string& line) { std::cerr << line + "\n"; };
     const auto memory = StartUp(directory, cluster_, 1, talk);
     const std::string first = FirstRefused();
     (void)RefuseNothing();

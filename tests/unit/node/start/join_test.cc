@@ -23,9 +23,9 @@ class AskForFoundingTest : public ::testing::Test {
     report_.cluster_key = fake_.cluster.cluster_key;
     report_.formed = blocks_[1]->hash;
     report_.replica.decided = 40;
-    report_.members.table.changed = 30;
+    report_.members.table.changed_slot = 30;
     for (const config::NodeAddress& node : fake_.cluster.nodes) {
-      report_.members.table.all.push_back(config::MemberOf(node));
+      report_.members.table.entries.push_back(config::ToMember(node));
     }
     fake_.nodes[3].up = false;
     fake_.SetAnswers([this](const api::CallBody& call) -> api::ReplyBody {
@@ -38,9 +38,9 @@ class AskForFoundingTest : public ::testing::Test {
     });
   }
 
-  Result<Founding> Ask() {
+  Result<ClusterInfo> Ask() {
     client::Client asker(fake_.cluster, {}, fake_.MakeEnvironment());
-    return AskForFounding(&asker, 3);
+    return FetchClusterInfo(&asker, 3);
   }
 
   client::FakeCluster fake_{3};
@@ -50,11 +50,11 @@ class AskForFoundingTest : public ::testing::Test {
 
 TEST_F(AskForFoundingTest, TheGenesisIsTheClustersAndNotTheFiles) {
   fake_.nodes[1].up = false;
-  const Result<Founding> founding = Ask();
+  const Result<ClusterInfo> founding = Ask();
   ASSERT_TRUE(founding.ok()) << founding.status().message();
   EXPECT_EQ(founding->genesis->hash, blocks_[0]->hash);
   EXPECT_EQ(founding->formed, blocks_[1]->hash);
-  EXPECT_EQ(founding->from, 2U);
+  EXPECT_EQ(founding->source_node, 2U);
 }
 
 TEST_F(AskForFoundingTest, AClusterWithAnotherKeyIsNotJoined) {
@@ -72,7 +72,7 @@ TEST_F(AskForFoundingTest, BlocksOfAnotherChainAreRefused) {
 }
 
 TEST_F(AskForFoundingTest, ANodeThatIsNoMemberIsToldTheNextStep) {
-  report_.members.table.all.pop_back();
+  report_.members.table.entries.pop_back();
   EXPECT_TRUE(Contains(Ask().status(), "run `cairn member add 3`"));
   report_.members.table = {};
   EXPECT_TRUE(Contains(Ask().status(), "run `cairn member add 3`"));
@@ -125,7 +125,7 @@ TEST_F(WipedFounderTest, ItTakesTheGenesisAndBlock1OfItsCluster) {
   ASSERT_TRUE(memory.ok()) << memory.status().message();
   EXPECT_EQ(memory->genesis, config::ParametersOf(nodes_.cluster()));
   EXPECT_EQ(memory->directory.identity().formed, nodes_[1].Report().formed);
-  EXPECT_EQ(node::WordsOfALostMember(memory.value()), "");
+  EXPECT_EQ(node::DescribeLostChain(memory.value()), "");
   EXPECT_TRUE(said_.Has("joins the cluster"));
   node::DurableState opened = std::move(memory).value();
   const std::string words = node::Node::Open(file_, 3, &opened).value()->Report().replica.words;

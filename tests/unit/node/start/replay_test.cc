@@ -17,7 +17,7 @@ class ReplayTest : public ::testing::Test {
     std::unique_ptr<storage::Ledger> ledger;
     std::unique_ptr<storage::State> state;
     std::unique_ptr<kv::StateMachine> machine;
-    replica::Recovered recovered;
+    replica::RecoveredState recovered;
   };
   Parts Open() {
     Parts parts;

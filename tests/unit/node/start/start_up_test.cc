@@ -210,8 +210,8 @@ TEST_F(StartUpTest, AStateThatFailsBeforeItIsReplacedMakesTheNodeRestart) {
   }
   std::optional<CompactionPause> paused(std::in_place);
   Said said;
-  StartUpTalk talk = said.Talk();
-  talk.inform = [&](const std::string& line) {
+  StartUpCallbacks talk = said.Talk();
+  talk.info = [&](const std::string& line) {
     if (line.starts_with("migrating " + node_ + "/state")) {
       // The compaction runs while its folder is gone, so it can't create its output.
       std::filesystem::rename(node_ + "/state", dir_.Sub("away"));

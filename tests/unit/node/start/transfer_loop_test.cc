@@ -26,7 +26,7 @@ class Peer {
     identity.cluster_name = cluster.name;
     identity.node = 2;
     identity.incarnation = 22;
-    auto network = net::PeerNetwork::Open(node::PeerOptions(cluster, identity));
+    auto network = net::PeerNetwork::Open(node::MakePeerOptions(cluster, identity));
     EXPECT_TRUE(network.ok()) << network.status().message();
     network_ = std::move(network).value();
   }
@@ -55,7 +55,7 @@ class Peer {
 
  private:
   void Say(replica::Message message) {
-    network_->Send({1, std::move(message)}, replica::Stamp{22, 1, 1}, replica::Seen{});
+    network_->Send({1, std::move(message)}, replica::Stamp{22, 1, 1}, replica::SeenStamp{});
   }
 
   std::vector<BlockPtr> chain_;

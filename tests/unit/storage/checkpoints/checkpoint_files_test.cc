@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "storage/checkpoints/checkpoint_builder.h"
 #include "storage/checkpoints/checkpoint_file.h"
 #include "storage/checkpoints/checkpoint_folder.h"
-#include "storage/checkpoints/new_checkpoint.h"
 #include "tests/unit/core/checkpoint/checkpoint_stage.h"
 #include "tests/unit/storage/temp_directory.h"
 
@@ -22,24 +22,24 @@ class CheckpointFilesTest : public testing::Test {
   using Entries = std::vector<std::string>;
 
   std::shared_ptr<CheckpointFile> Written() {
-    return NewCheckpoint::Write(directory_, stage_.source()).value();
+    return CheckpointBuilder::Write(directory_, stage_.source()).value();
   }
   Code CodeOfOpening() {
     return CheckpointFile::Open(directory_, 30, index_->digest()).status().code();
   }
   Entries Listed() { return ListNames(CheckpointFolder(directory_)).value(); }
-  std::unique_ptr<NewCheckpoint> FetchedBut(std::size_t left_out) {
-    std::unique_ptr<NewCheckpoint> file = NewCheckpoint::Begin(directory_, index_).value();
-    for (std::size_t part = index_->parts(); part-- > 0;) {
-      EXPECT_TRUE(part == left_out || file->Put(part, peer_.ReadPart(part).value()).ok());
+  std::unique_ptr<CheckpointBuilder> FetchedBut(std::size_t left_out) {
+    std::unique_ptr<CheckpointBuilder> file = CheckpointBuilder::Begin(directory_, index_).value();
+    for (std::size_t part = index_->part_count(); part-- > 0;) {
+      EXPECT_TRUE(part == left_out || file->PutPart(part, peer_.ReadPart(part).value()).ok());
     }
     return file;
   }
   void Repair(CheckpointFile& file) {
-    for (const std::size_t part : file.damaged()) {
+    for (const std::size_t part : file.damaged_parts()) {
       EXPECT_TRUE(file.ReplacePart(part, peer_.ReadPart(part).value()).ok());
     }
-    EXPECT_TRUE(file.damaged().empty());
+    EXPECT_TRUE(file.damaged_parts().empty());
   }
 
   const TempDirectory temp_{MemoryDirectory()};
@@ -47,14 +47,14 @@ class CheckpointFilesTest : public testing::Test {
   const std::string path_ = directory_ + "/checkpoints/30";
   const checkpoint::CheckpointStage stage_{30, 20'000};
   const std::string bytes_ = stage_.File();
-  const checkpoint::FileReader peer_ = checkpoint::FileReader::Of(bytes_).value();
+  const checkpoint::FileReader peer_ = checkpoint::FileReader::FromString(bytes_).value();
   const checkpoint::IndexPtr index_ = peer_.index();
 };
 
 TEST_F(CheckpointFilesTest, AWrittenFileGetsItsNameAtTheEnd) {
   EXPECT_EQ(CodeOfOpening(), Code::kNotFound);
   std::size_t counted = 0;
-  const auto file = NewCheckpoint::Write(directory_, stage_.source(), [&](std::size_t bytes) {
+  const auto file = CheckpointBuilder::Write(directory_, stage_.source(), [&](std::size_t bytes) {
     counted += bytes;
     EXPECT_EQ(Listed(), Entries{"30.new"});
     return true;
@@ -72,10 +72,10 @@ TEST_F(CheckpointFilesTest, AWrittenFileGetsItsNameAtTheEnd) {
 }
 
 TEST_F(CheckpointFilesTest, AStopAtAnyStepLeavesNothing) {
-  for (std::size_t stop = 1; stop <= 2 * index_->parts() + 3; ++stop) {
+  for (std::size_t stop = 1; stop <= 2 * index_->part_count() + 3; ++stop) {
     std::size_t calls = 0;
-    const auto file = NewCheckpoint::Write(directory_, stage_.source(),
-                                           [&](std::size_t) { return ++calls < stop; });
+    const auto file = CheckpointBuilder::Write(directory_, stage_.source(),
+                                               [&](std::size_t) { return ++calls < stop; });
     EXPECT_EQ(file.status().code(), Code::kUnavailable);
     EXPECT_EQ(Listed(), Entries{});
   }
@@ -83,7 +83,7 @@ TEST_F(CheckpointFilesTest, AStopAtAnyStepLeavesNothing) {
 
 TEST_F(CheckpointFilesTest, WhatDoesNotReadBackGetsNoName) {
   std::size_t calls = 0;
-  const auto file = NewCheckpoint::Write(directory_, stage_.source(), [&](std::size_t) {
+  const auto file = CheckpointBuilder::Write(directory_, stage_.source(), [&](std::size_t) {
     if (++calls == 4) {
       FlipBit(path_ + ".new", 1000);
     }
@@ -95,10 +95,11 @@ TEST_F(CheckpointFilesTest, WhatDoesNotReadBackGetsNoName) {
 
 TEST_F(CheckpointFilesTest, OnlyAFetchedFileReplacesOneWithAnotherDigest) {
   const checkpoint::CheckpointStage other(30, 19'000);
-  const auto old = NewCheckpoint::Write(directory_, other.source()).value();
-  EXPECT_EQ(NewCheckpoint::Write(directory_, stage_.source()).status().code(), Code::kIntegrity);
+  const auto old = CheckpointBuilder::Write(directory_, other.source()).value();
+  EXPECT_EQ(CheckpointBuilder::Write(directory_, stage_.source()).status().code(),
+            Code::kIntegrity);
   EXPECT_TRUE(ReadFile(path_) == other.File());
-  ASSERT_TRUE(FetchedBut(index_->parts())->Finish().ok());
+  ASSERT_TRUE(FetchedBut(index_->part_count())->Finish().ok());
   // The old file is still readable, and its repairs do not reach the new one.
   EXPECT_EQ(old->ReplacePart(0, old->reader().ReadPart(0).value()).code(), Code::kOther);
   EXPECT_EQ(old->RewriteIndex().code(), Code::kOther);
@@ -107,16 +108,16 @@ TEST_F(CheckpointFilesTest, OnlyAFetchedFileReplacesOneWithAnotherDigest) {
 }
 
 TEST_F(CheckpointFilesTest, PartsComeInAnyOrderAndAreCheckedAtTheEnd) {
-  const std::unique_ptr<NewCheckpoint> file = FetchedBut(2);
-  EXPECT_TRUE(file->Put(1, peer_.ReadPart(1).value()).ok());
-  EXPECT_EQ(file->Put(2, "short").code(), Code::kIntegrity);
-  EXPECT_EQ(file->Put(index_->parts(), "").code(), Code::kIntegrity);
-  EXPECT_EQ(file->missing(), 1U);
+  const std::unique_ptr<CheckpointBuilder> file = FetchedBut(2);
+  EXPECT_TRUE(file->PutPart(1, peer_.ReadPart(1).value()).ok());
+  EXPECT_EQ(file->PutPart(2, "short").code(), Code::kIntegrity);
+  EXPECT_EQ(file->PutPart(index_->part_count(), "").code(), Code::kIntegrity);
+  EXPECT_EQ(file->missing_parts(), 1U);
   EXPECT_EQ(file->Finish().status().code(), Code::kIntegrity);
-  EXPECT_TRUE(file->Put(2, std::string(index_->LengthOf(2), 'x')).ok());
+  EXPECT_TRUE(file->PutPart(2, std::string(index_->PartLength(2), 'x')).ok());
   EXPECT_EQ(file->Finish().status().code(), Code::kIntegrity);
   EXPECT_EQ(Listed(), Entries{"30.parts"});
-  EXPECT_TRUE(file->Put(2, peer_.ReadPart(2).value()).ok());
+  EXPECT_TRUE(file->PutPart(2, peer_.ReadPart(2).value()).ok());
   EXPECT_TRUE(file->Finish().ok());
   EXPECT_EQ(Listed(), Entries{"30"});
   EXPECT_TRUE(ReadFile(path_) == bytes_);
@@ -125,23 +126,23 @@ TEST_F(CheckpointFilesTest, PartsComeInAnyOrderAndAreCheckedAtTheEnd) {
 TEST_F(CheckpointFilesTest, AFetchThatIsGivenUpDeletesOnlyItsOwnFile) {
   FetchedBut(0).reset();
   EXPECT_EQ(Listed(), Entries{});
-  std::unique_ptr<NewCheckpoint> first = FetchedBut(0);
-  const std::unique_ptr<NewCheckpoint> second = FetchedBut(index_->parts());
+  std::unique_ptr<CheckpointBuilder> first = FetchedBut(0);
+  const std::unique_ptr<CheckpointBuilder> second = FetchedBut(index_->part_count());
   first.reset();
   EXPECT_TRUE(second->Finish().ok());
 }
 
 TEST_F(CheckpointFilesTest, RottenPartsAreRememberedAndReplaced) {
   const std::shared_ptr<CheckpointFile> file = Written();
-  FlipBit(path_, index_->OffsetOf(1));
-  FlipBit(path_, index_->OffsetOf(4) - 1);
+  FlipBit(path_, index_->PartOffset(1));
+  FlipBit(path_, index_->PartOffset(4) - 1);
   EXPECT_EQ(CodeOfOpening(), Code::kOk);
   EXPECT_EQ(file->reader().Find(index_->FirstKey(3)).status().code(), Code::kIntegrity);
-  EXPECT_EQ(file->damaged(), Parts{3});
+  EXPECT_EQ(file->damaged_parts(), Parts{3});
   EXPECT_TRUE(file->Verify().message().starts_with(path_ + ": part 1 of the checkpoint"));
-  EXPECT_EQ(file->damaged(), (Parts{1, 3}));
+  EXPECT_EQ(file->damaged_parts(), (Parts{1, 3}));
   EXPECT_EQ(file->ReplacePart(1, peer_.ReadPart(2).value()).code(), Code::kIntegrity);
-  EXPECT_EQ(file->damaged(), (Parts{1, 3}));
+  EXPECT_EQ(file->damaged_parts(), (Parts{1, 3}));
   Repair(*file);
   EXPECT_TRUE(file->Verify().ok());
   EXPECT_TRUE(ReadFile(path_) == bytes_);
@@ -154,7 +155,7 @@ TEST_F(CheckpointFilesTest, WhatLiesAroundThePartsComesBackFromMemory) {
     at == size ? WriteFile(path_, bytes_ + "more") : FlipBit(path_, at);
     EXPECT_EQ(CodeOfOpening(), Code::kIntegrity);
     EXPECT_EQ(file->Verify().code(), Code::kIntegrity);
-    EXPECT_EQ(file->damaged(), Parts{});
+    EXPECT_EQ(file->damaged_parts(), Parts{});
     EXPECT_TRUE(file->RewriteIndex().ok());
     EXPECT_TRUE(ReadFile(path_) == bytes_) << at;
   }
@@ -163,12 +164,13 @@ TEST_F(CheckpointFilesTest, WhatLiesAroundThePartsComesBackFromMemory) {
 TEST_F(CheckpointFilesTest, AMissingOrCutFileNeedsOnlyTheIndexAndTheLostParts) {
   for (const std::size_t kept : {0, 3}) {
     if (kept > 0) {
-      WriteFile(path_, bytes_.substr(0, index_->OffsetOf(kept) + 5));
+      WriteFile(path_, bytes_.substr(0, index_->PartOffset(kept) + 5));
     }
     EXPECT_EQ(CodeOfOpening(), kept > 0 ? Code::kIntegrity : Code::kNotFound);
-    const std::shared_ptr<CheckpointFile> file = CheckpointFile::Mend(directory_, index_).value();
+    const std::shared_ptr<CheckpointFile> file =
+        CheckpointFile::RestoreIndex(directory_, index_).value();
     EXPECT_EQ(file->Verify().code(), Code::kIntegrity);
-    EXPECT_EQ(file->damaged().size(), index_->parts() - kept);
+    EXPECT_EQ(file->damaged_parts().size(), index_->part_count() - kept);
     Repair(*file);
     EXPECT_TRUE(ReadFile(path_) == bytes_);
   }

@@ -20,7 +20,7 @@ class CheckpointStoreTest : public ::testing::Test {
 
   void AddFile() {
     store_.Post({Kind::kBegin, index_});
-    for (std::size_t part = index_->parts(); part-- > 0;) {
+    for (std::size_t part = index_->part_count(); part-- > 0;) {
       store_.Post({Kind::kPart, index_, part, peer_.ReadPart(part).value()});
     }
     store_.Post({Kind::kFinish, index_});
@@ -40,7 +40,7 @@ class CheckpointStoreTest : public ::testing::Test {
   const std::string path_ = CheckpointPath(temp_.path(), 30);
   const checkpoint::CheckpointStage stage_{30, 20'000};
   const std::string bytes_ = stage_.File();
-  const checkpoint::FileReader peer_ = checkpoint::FileReader::Of(bytes_).value();
+  const checkpoint::FileReader peer_ = checkpoint::FileReader::FromString(bytes_).value();
   const checkpoint::IndexPtr index_ = peer_.index();
   const std::shared_ptr<BaseFile> base_ = std::make_shared<BaseFile>();
   CheckpointStore store_{temp_.path(), base_};
@@ -53,7 +53,7 @@ TEST_F(CheckpointStoreTest, AFileIsReportedWithItsBlockWhenItHasItsName) {
   ASSERT_NE(outcomes[0].block, nullptr) << outcomes[0].status.message();
   EXPECT_EQ(outcomes[0].block->hash, stage_.blocks.back()->hash);
   EXPECT_TRUE(ReadFile(path_) == bytes_);
-  EXPECT_EQ(store_.backlog(), 0U);
+  EXPECT_EQ(store_.backlog_bytes(), 0U);
   EXPECT_EQ(store_.bytes(), bytes_.size());
 }
 
@@ -61,7 +61,7 @@ TEST_F(CheckpointStoreTest, AFailureIsReportedOnceAndTheNextFileBeginsAnew) {
   store_.Post({Kind::kBegin, index_});
   store_.Post({Kind::kPart, index_, 0, "too short"});
   store_.Post({Kind::kPart, index_, 1, "ignored"});
-  ASSERT_TRUE(node::testing::Until([&] { return store_.backlog() == 0; }, Rest));
+  ASSERT_TRUE(node::testing::Until([&] { return store_.backlog_bytes() == 0; }, Rest));
   const auto failed = AwaitOutcomes();
   ASSERT_EQ(failed.size(), 1U);
   EXPECT_EQ(failed[0].slot, 30U);
@@ -73,7 +73,7 @@ TEST_F(CheckpointStoreTest, AFailureIsReportedOnceAndTheNextFileBeginsAnew) {
 
 TEST_F(CheckpointStoreTest, AFileThatWasDroppedHasNoOutcomeButAMendHasOne) {
   const TempDirectory other;
-  ASSERT_TRUE(base_->Set(NewCheckpoint::Write(other.path(), stage_.source()).value()).ok());
+  ASSERT_TRUE(base_->Set(CheckpointBuilder::Write(other.path(), stage_.source()).value()).ok());
   AddFile();
   store_.Post({Kind::kDrop});
   store_.Post({Kind::kMend, index_, 1, peer_.ReadPart(1).value()});
@@ -85,24 +85,25 @@ TEST_F(CheckpointStoreTest, AFileThatWasDroppedHasNoOutcomeButAMendHasOne) {
 }
 
 TEST_F(CheckpointStoreTest, APeerGetsOnlyVerifiedBytesOfTheFileThatItNames) {
-  const auto file = NewCheckpoint::Write(temp_.path(), stage_.source()).value();
+  const auto file = CheckpointBuilder::Write(temp_.path(), stage_.source()).value();
   const Hash& digest = index_->digest();
-  EXPECT_TRUE(PartFor({30, digest, false, 1}, file.get()).bytes == peer_.ReadPart(1).value());
-  EXPECT_TRUE(PartFor({30, digest, true, 0}, file.get()).bytes == index_->bytes());
+  EXPECT_TRUE(AnswerFetchPart({30, digest, false, 1}, file.get()).bytes ==
+              peer_.ReadPart(1).value());
+  EXPECT_TRUE(AnswerFetchPart({30, digest, true, 0}, file.get()).bytes == index_->bytes());
   for (const replica::FetchPart& ask :
        std::vector<replica::FetchPart>{{31, digest, false, 1},
                                        {30, {}, false, 1},
                                        {30, {}, true, 0},
-                                       {30, digest, false, index_->parts()},
+                                       {30, digest, false, index_->part_count()},
                                        {30, digest, true, ~std::uint64_t{0}}}) {
-    EXPECT_EQ(PartFor(ask, file.get()).bytes, "");
+    EXPECT_EQ(AnswerFetchPart(ask, file.get()).bytes, "");
   }
-  EXPECT_EQ(PartFor({30, digest, false, 1}, nullptr).bytes, "");
+  EXPECT_EQ(AnswerFetchPart({30, digest, false, 1}, nullptr).bytes, "");
   std::string rotten = bytes_;
-  rotten[index_->OffsetOf(1) + 100] ^= 1;
+  rotten[index_->PartOffset(1) + 100] ^= 1;
   WriteFile(path_, rotten);
-  EXPECT_EQ(PartFor({30, digest, false, 1}, file.get()).bytes, "");
-  EXPECT_EQ(file->damaged(), std::vector<std::size_t>{1});
+  EXPECT_EQ(AnswerFetchPart({30, digest, false, 1}, file.get()).bytes, "");
+  EXPECT_EQ(file->damaged_parts(), std::vector<std::size_t>{1});
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "storage/checkpoints/checkpoint_folder.h"
-#include "storage/migration/placed_values.h"
+#include "storage/migration/external_values.h"
 #include "tests/unit/storage/base_stage.h"
 #include "tests/unit/storage/older_release.h"
 
@@ -25,10 +25,10 @@ class StartAtBaseTest : public BaseStage {
     EXPECT_EQ(node.recovered.base.digest, DigestAt(base));
     EXPECT_EQ(node.ledger->Read(1).value()->hash, chain_.at(1)->hash);
     ASSERT_TRUE(
-        node::testing::Until([&] { return node.history->progress().whole(); },
+        node::testing::Until([&] { return node.history->progress().is_complete(); },
                              [] { std::this_thread::sleep_for(std::chrono::milliseconds(1)); }));
     for (const Slot size : {Slot{7}, Slot{257}, kTip + 1}) {
-      EXPECT_EQ(node.history->RootAt(size), chain::FromLevels(Levels())(0, size));
+      EXPECT_EQ(node.history->RootAt(size), chain::MakeSubtreeRootFn(Levels())(0, size));
     }
   }
   /// Starts the node, which must fail.
@@ -111,7 +111,7 @@ TEST_F(StartAtBaseTest, AStateWithoutTheEffectsAboveTheBaseIsRebuilt) {
   PruneAt(kBase);
   {
     const node::DurableState node = StartAt(kTip);
-    node.state->Erase(kv::Effects::RowKey(kBase + 1));
+    node.state->Erase(kv::EffectsRecorder::RowKey(kBase + 1));
     ASSERT_TRUE(node.state->Flush().ok());
   }
   ExpectWhole(StartAt(kTip), kBase);
@@ -156,7 +156,7 @@ TEST_F(LoneStartAtBaseTest, AStateWithPlacedValuesStaysWhileBlocksAreMissing) {
   LedgerEditor(path_).Put(HolesKey(),
                           EncodeHoles({{.first = 20, .last = 20, .hash = chain_[20]->hash}}));
   EXPECT_EQ(Refusal().code(), Code::kIntegrity);
-  EXPECT_GT(PlacedBytes(*State::Open(path_, {}).value()), 2 * Large(10).size());
+  EXPECT_GT(ExternalValueBytes(*State::Open(path_, {}).value()), 2 * Large(10).size());
 }
 
 TEST_F(StartAtBaseTest, AStartMovesTheHeadAtAnyClusterVersion) {

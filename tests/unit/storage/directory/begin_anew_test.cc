@@ -29,7 +29,7 @@ TEST(BeginAnewTest, TheBlocksStayWhereTheyAreAndThePromisesAreNobodys) {
     write.head.decided = 7;
     write.promise = true;
     opened->ledger->Commit(write);
-    ASSERT_TRUE(BeginAnew(&directory, opened->ledger.get(), "It is old", say).ok());
+    ASSERT_TRUE(RenewIncarnation(&directory, opened->ledger.get(), "It is old", say).ok());
   }
   EXPECT_NE(said.find("It is old. So it does not vote"), std::string::npos) << said;
   EXPECT_NE(said.find("Its blocks stay where they are, in " + node), std::string::npos) << said;
@@ -41,7 +41,7 @@ TEST(BeginAnewTest, TheBlocksStayWhereTheyAreAndThePromisesAreNobodys) {
   const auto opened = OpenOrSalvage(&directory, Genesis(), Ours(), say);
   ASSERT_TRUE(opened.ok()) << opened.status().message();
   EXPECT_EQ(said, "");
-  EXPECT_FALSE(opened->forgot || opened->salvaged);
+  EXPECT_FALSE(opened->discarded || opened->salvaged);
   const Slot tip = chain.back()->slot();
   EXPECT_EQ(opened->ledger->head(), (replica::LedgerHead{{}, {}, tip, 7}));
   EXPECT_EQ(opened->ledger->Read(tip).value()->hash, chain.back()->hash);

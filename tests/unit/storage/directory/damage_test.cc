@@ -56,7 +56,7 @@ class WrongStateTest : public BaseStage {
     node::DurableState node = StartAt(kBase);
     Spoil(&node);
     CheckpointTaker taker(path_, kBase, node.state.get(), node.ledger.get(),
-                          node.history->Levels());
+                          node.history->LevelReader());
     EXPECT_NE(AwaitCheckpoint(&taker).value()->index()->digest(), DigestAt(kBase));
   }
   static void Spoil(node::DurableState* node) {
@@ -81,14 +81,14 @@ TEST_F(WrongStateTest, TheStateIsReplayedAtOnceAndLoadedWhenTheBaseHasMoved) {
   EXPECT_EQ(ListNames(path_ + "/history").value(), std::vector<std::string>{"heads"});
   {
     node::DurableState node = StartAt(kBase);
-    EXPECT_EQ(node.reloads_at, kBase);
+    EXPECT_EQ(node.reload_slot, kBase);
     EXPECT_TRUE(node.recovered.files.empty());
     EXPECT_EQ(RowsOf(*node.state, 0), RowsOf(TableAt(kBase), 0));
     Prune(&node);
     Spoil(&node);  // as if the replay had made the same mistake
   }
   const node::DurableState node = StartAt(kTip);
-  EXPECT_EQ(node.reloads_at, 0);
+  EXPECT_EQ(node.reload_slot, 0);
   EXPECT_EQ(RowsOf(*node.state, kBase), RowsOf(TableAt(kTip), kBase));
   EXPECT_FALSE(std::filesystem::exists(path_ + "/wrong-state"));
   EXPECT_EQ(LastWrongCheckpoint(path_), kBase);

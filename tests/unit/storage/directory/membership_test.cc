@@ -73,10 +73,10 @@ TEST_F(MembershipTest, AnIdentityInQuarantineProvesIt) {
   identity.cluster = Genesis()->hash;
   identity.node = 1;
   identity.incarnation = 9;
-  ASSERT_TRUE(KeepInQuarantine(dir_.path(), "identity", FormatIdentity(identity)).ok());
+  ASSERT_TRUE(WriteToQuarantine(dir_.path(), "identity", FormatIdentity(identity)).ok());
   EXPECT_EQ(Proof(), "");
   identity.formed = Hash{};
-  ASSERT_TRUE(KeepInQuarantine(dir_.path(), "identity", FormatIdentity(identity)).ok());
+  ASSERT_TRUE(WriteToQuarantine(dir_.path(), "identity", FormatIdentity(identity)).ok());
   EXPECT_EQ(Proof(), dir_.Sub("quarantine/identity-2"));
 }
 

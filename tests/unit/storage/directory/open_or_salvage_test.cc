@@ -39,7 +39,7 @@ class OpenOrSalvageTest : public ::testing::Test {
   }
 
   Result<Opened> Open(const std::string& path, NodeId node = 1, const BlockPtr& genesis = Genesis(),
-                      const AtStep& at_step = {}) {
+                      const StepCallback& at_step = {}) {
     said_.clear();
     const Say say = [this](const std::string& line) { said_ += line + "\n"; };
     auto directory = DataDirectory::Open(path, genesis->hash, "test", node, say);
@@ -54,7 +54,7 @@ class OpenOrSalvageTest : public ::testing::Test {
     opened.recovery = std::move(recovery).value();
     return opened;
   }
-  std::optional<Opened> OpenOrFail(const std::string& path, const AtStep& at_step = {}) {
+  std::optional<Opened> OpenOrFail(const std::string& path, const StepCallback& at_step = {}) {
     auto opened = Open(path, 1, Genesis(), at_step);
     EXPECT_TRUE(opened.ok()) << opened.status().message();
     return opened.ok() ? std::optional(std::move(opened).value()) : std::nullopt;
@@ -65,13 +65,13 @@ class OpenOrSalvageTest : public ::testing::Test {
   }
   void ExpectItself(const std::optional<Opened>& opened) const {
     ASSERT_TRUE(opened.has_value());
-    EXPECT_FALSE(opened->recovery.forgot) << said_;
+    EXPECT_FALSE(opened->recovery.discarded) << said_;
     EXPECT_EQ(opened->incarnation(), incarnation_);
     EXPECT_EQ(opened->ledger().head(), head_);
   }
   void ExpectForgot(const std::optional<Opened>& opened) const {
     ASSERT_TRUE(opened.has_value());
-    EXPECT_TRUE(opened->recovery.forgot || opened->directory.created()) << said_;
+    EXPECT_TRUE(opened->recovery.discarded || opened->directory.created()) << said_;
     EXPECT_NE(opened->incarnation(), incarnation_);
     EXPECT_EQ(opened->ledger().head(), replica::LedgerHead{});
     EXPECT_EQ(opened->ledger().commits(), 1U);
@@ -80,7 +80,7 @@ class OpenOrSalvageTest : public ::testing::Test {
     const auto opened = OpenOrFail(node_);
     ASSERT_TRUE(opened.has_value());
     EXPECT_EQ(said_, "");
-    EXPECT_FALSE(opened->recovery.forgot || opened->recovery.salvaged);
+    EXPECT_FALSE(opened->recovery.discarded || opened->recovery.salvaged);
     for (const char* leftover : {"ledger.salvage", "ledger.salvaged", "salvage"}) {
       EXPECT_FALSE(fs::exists(node_ + "/" + leftover)) << leftover;
     }
@@ -315,7 +315,7 @@ TEST_F(OpenOrSalvageTest, ForgetMayBeCalledWhileTheLedgerIsOpen) {
   {
     auto opened = OpenOrFail(node_);
     ASSERT_TRUE(
-        Forget(&opened->directory, "a peer remembers more", [this](const std::string& line) {
+        DiscardLedger(&opened->directory, "a peer remembers more", [this](const std::string& line) {
           said_ += line;
         }).ok());
     ExpectSaid("a peer remembers more.");

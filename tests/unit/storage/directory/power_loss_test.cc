@@ -226,7 +226,7 @@ class PowerLossTest : public ::testing::TestWithParam<bool> {
     const std::optional<replica::LedgerHead> seen = Look(path);
     auto recovery = OpenOrSalvage(&opened, Genesis(), Ours(), say);
     ASSERT_TRUE(recovery.ok()) << recovery.status().message();
-    ASSERT_FALSE(recovery->forgot) << said;
+    ASSERT_FALSE(recovery->discarded) << said;
     if (seen) {
       ASSERT_EQ(*seen, recovery->ledger->head());
     } else if (tried_ % kLookEvery == 0 && wreck.known.commits != 0) {

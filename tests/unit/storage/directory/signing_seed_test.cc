@@ -16,7 +16,7 @@ class SigningSeedTest : public ::testing::Test {
   SigningSeedTest()
       : directory_(DataDirectory::Open(temp_.Sub("node1"), Genesis()->hash, "test", 1).value()) {}
 
-  chain::SignerSeed Seed() { return SigningSeedOf(directory_).value(); }
+  chain::SignerSeed Seed() { return LoadOrCreateSigningSeed(directory_).value(); }
 
   TempDirectory temp_;
   DataDirectory directory_;
@@ -63,7 +63,8 @@ TEST_F(SigningSeedTest, AKeyThatIsDamagedTwiceIsReplaced) {
   FlipBit(directory_.Sub("key"), 20);
   WriteFile(directory_.Sub("key.copy"), "");
   std::string said;
-  const auto next = SigningSeedOf(directory_, [&said](const std::string& line) { said = line; });
+  const auto next =
+      LoadOrCreateSigningSeed(directory_, [&said](const std::string& line) { said = line; });
   EXPECT_NE(next.value(), seed);
   EXPECT_NE(next.value(), chain::SignerSeed{});
   EXPECT_NE(said.find("has a new key"), std::string::npos) << said;

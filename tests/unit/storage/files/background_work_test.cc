@@ -14,7 +14,8 @@ namespace {
 
 TEST(BackgroundWorkTest, AFailedCompactionOfTheLedgerIsLoggedAndCounted) {
   const TempDirectory dir(MemoryDirectory());
-  const BlockPtr first = chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kSecondVersion)});
+  const BlockPtr first =
+      chain::Seal(1, Genesis()->hash, 1000, {MakeVersionRequest(kSecondVersion)});
   Ledger::Open(dir.path(), Genesis(), Ours())
       .value()
       ->Commit(Decide(3, {first, Extend(first, "value")}));
@@ -23,12 +24,12 @@ TEST(BackgroundWorkTest, AFailedCompactionOfTheLedgerIsLoggedAndCounted) {
   // The compaction can't create its output while the folder is gone.
   std::filesystem::rename(dir.Sub("ledger"), dir.Sub("away"));
   static std::string logged;
-  SetBackgroundErrorLog([](const std::string& message) { logged = message; });
+  SetBackgroundErrorLogger([](const std::string& message) { logged = message; });
   const std::uint64_t before = BackgroundErrorCount();
   ledger->MoveBase(2, first->hash);
   EXPECT_FALSE(ledger->AwaitReclaim().ok());
   AwaitRocksDb();
-  SetBackgroundErrorLog(nullptr);
+  SetBackgroundErrorLogger(nullptr);
   EXPECT_EQ(BackgroundErrorCount(), before + 1);
   EXPECT_NE(logged.find(dir.Sub("ledger")), std::string::npos) << logged;
 }

@@ -31,7 +31,8 @@ class CompactionSpaceTest : public ::testing::Test {
     Ledger::Options options = Ours();
     options.env = env_.get();
     auto ledger = Ledger::Open(dir_.path(), Genesis(), options).value();
-    for (BlockPtr block = chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kSecondVersion)});
+    for (BlockPtr block =
+             chain::Seal(1, Genesis()->hash, 1000, {MakeVersionRequest(kSecondVersion)});
          block->slot() <= tip; block = Extend(block, RandomBytes(10'000))) {
       ledger->Commit(Decide(3, {block}));
     }

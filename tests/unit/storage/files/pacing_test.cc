@@ -21,12 +21,12 @@ constexpr std::size_t kPacedFileBytes = std::size_t{4} << 20;
 class PacingTest : public ::testing::Test {
  protected:
   PacingTest() { std::ofstream(path_) << std::string(kPacedFileBytes, 'x'); }
-  ~PacingTest() override { NoteInflow(0, 0); }
+  ~PacingTest() override { RecordCommittedBytes(0, 0); }
 
   /// Commits so many MiB a second for three seconds.
   void Commit(std::size_t rate) {
     for (int i = 0; i < 3'000; ++i) {
-      NoteInflow((rate << 20) / 1'000, now_ += 1'000);
+      RecordCommittedBytes((rate << 20) / 1'000, now_ += 1'000);
     }
   }
   /// Deletes the file as RocksDB does, and returns whether it was shortened.
@@ -56,7 +56,7 @@ TEST_F(PacingTest, ThePaceFollowsTheInflowAndEndsWithoutCommits) {
 
 TEST_F(PacingTest, ATrickleOfCommitsHardlySlowsBackgroundWork) {
   for (int i = 0; i < 100; ++i) {
-    NoteInflow(2'000, now_ += kSecond / 20);
+    RecordCommittedBytes(2'000, now_ += kSecond / 20);
   }
   EXPECT_GT(TimePerMebibyte(now_), 0U);
   EXPECT_LT(TimePerMebibyte(now_), kSecond / 500);

@@ -25,7 +25,7 @@ TEST(QuarantineTest, BytesThatAreKeptReplaceNoOthers) {
   const TempDirectory dir;
   std::filesystem::create_directory(dir.Sub("quarantine"));
   WriteFile(dir.Sub("quarantine/guard-1"), "of an earlier damage");
-  const auto kept = KeepInQuarantine(dir.path(), "guard", "bytes");
+  const auto kept = WriteToQuarantine(dir.path(), "guard", "bytes");
   ASSERT_TRUE(kept.ok()) << kept.status().message();
   EXPECT_EQ(kept.value(), dir.Sub("quarantine/guard-2"));
   EXPECT_EQ(ReadFile(kept.value()), "bytes");
@@ -37,7 +37,7 @@ TEST(QuarantineTest, WhatCannotBeMovedStaysWhereItIs) {
   WriteFile(dir.Sub("quarantine"), "not a directory");
   WriteFile(dir.Sub("guard"), "damaged");
   EXPECT_EQ(MoveToQuarantine(dir.path(), "guard").status().code(), Code::kOther);
-  EXPECT_EQ(KeepInQuarantine(dir.path(), "guard", "bytes").status().code(), Code::kOther);
+  EXPECT_EQ(WriteToQuarantine(dir.path(), "guard", "bytes").status().code(), Code::kOther);
   EXPECT_EQ(ReadFile(dir.Sub("guard")), "damaged");
 }
 

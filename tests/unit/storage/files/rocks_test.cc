@@ -13,7 +13,7 @@ namespace cairn::storage {
 namespace {
 
 TEST(RocksTest, OnlyDamageIsCalledDamage) {
-  Refusals refusals;
+  IoErrors refusals;
   const auto code = [&refusals](const rocksdb::Status& status) {
     return OpenFailure("/ledger", status, refusals, "Do this.").code();
   };
@@ -23,7 +23,7 @@ TEST(RocksTest, OnlyDamageIsCalledDamage) {
   EXPECT_EQ(code(rocksdb::Status::NoSpace()), Code::kOther);
   EXPECT_EQ(code(rocksdb::Status::MemoryLimit()), Code::kOther);
   // The system has refused a call, so this is no damage, whatever RocksDB reports.
-  refusals.Note(rocksdb::IOStatus::IOError("While open a file: Too many open files"));
+  refusals.Record(rocksdb::IOStatus::IOError("While open a file: Too many open files"));
   EXPECT_EQ(code(rocksdb::Status::Corruption("can't access a table")), Code::kOther);
 }
 

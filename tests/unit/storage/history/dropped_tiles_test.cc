@@ -6,7 +6,7 @@
 
 #include "core/kv/retention.h"
 #include "storage/checkpoints/base_file.h"
-#include "storage/checkpoints/new_checkpoint.h"
+#include "storage/checkpoints/checkpoint_builder.h"
 #include "storage/history/history_store.h"
 #include "tests/unit/storage/chains.h"
 #include "tests/unit/storage/temp_directory.h"
@@ -17,7 +17,7 @@ namespace {
 /// A history whose cluster drops hashes. Only the blocks that a test needs exist.
 class DroppedTilesTest : public ::testing::Test {
  protected:
-  static constexpr std::uint64_t kTileBytes = HistoryFiles::kTile * sizeof(Hash);
+  static constexpr std::uint64_t kTileBytes = HistoryFiles::kTileSize * sizeof(Hash);
 
   DroppedTilesTest() {
     blocks_[0] = Genesis();
@@ -52,11 +52,12 @@ class DroppedTilesTest : public ::testing::Test {
     Append(blocks_[slot]->hash);
     MoveBaseTo(slot, Expected());
   }
-  void MoveBaseTo(Slot slot, const chain::ReadLevel& levels) {
+  void MoveBaseTo(Slot slot, const chain::LevelReader& levels) {
     kv::MemoryTable table;
     table.Put("a", Writer().U8(5).U64(slot).Digest(blocks_.at(slot)->hash).U64(1).bytes());
-    table.Put(kv::kRetentionRow, kv::EncodeRetention({.policy = {.drop_hashes = true}, .gate = 1}));
-    const auto file = NewCheckpoint::Write(
+    table.Put(kv::kRetentionRow,
+              kv::EncodeRetention({.policy = {.drop_hashes = true}, .enabled_at = 1}));
+    const auto file = CheckpointBuilder::Write(
         directory_.path(), {slot, &table, [this](Slot at) { return blocks_.at(at); }, levels});
     ASSERT_TRUE(file.ok()) << file.status().message();
     ASSERT_TRUE(base_->Set(file.value()).ok());
@@ -68,7 +69,7 @@ class DroppedTilesTest : public ::testing::Test {
     ledger_->Commit(write);
   }
 
-  [[nodiscard]] chain::ReadLevel Expected() const {
+  [[nodiscard]] chain::LevelReader Expected() const {
     return [this](std::size_t level, std::uint64_t first, std::size_t count) {
       const auto begin = levels_.at(level).begin() + static_cast<std::ptrdiff_t>(first);
       return std::vector<Hash>(begin, begin + static_cast<std::ptrdiff_t>(count));
@@ -84,15 +85,15 @@ class DroppedTilesTest : public ::testing::Test {
     auto store = HistoryStore::Open(
                      directory_.path(), ledger_.get(), tree_.size() - 1, [](const auto&) {}, base_)
                      .value();
-    Await([&] { return store->progress().whole(); });
+    Await([&] { return store->progress().is_complete(); });
     return store;
   }
   void ExpectRootsButTheDropped(const HistoryStore& store) const {
     for (const Slot size : {Slot{2}, Slot{256}, base_->slot() + 1, tree_.size()}) {
-      EXPECT_EQ(store.RootAt(size), chain::FromLevels(Expected())(0, size)) << size;
+      EXPECT_EQ(store.RootAt(size), chain::MakeSubtreeRootFn(Expected())(0, size)) << size;
     }
     EXPECT_EQ(store.RootAt(300), std::nullopt);
-    EXPECT_FALSE(store.tiles().Covers(299));
+    EXPECT_FALSE(store.kept_tiles().Covers(299));
   }
   [[nodiscard]] std::uint64_t SpaceOfLevelZero() const {
     struct stat info{};
@@ -113,13 +114,13 @@ TEST_F(DroppedTilesTest, ANewBaseGivesTheSpaceBackWhileTheNodeRuns) {
   {
     const auto store = OpenWhole();
     Await([&] { return SpaceOfLevelZero() >= 8 * kTileBytes; });
-    MoveBaseTo(2000, store->Levels());
+    MoveBaseTo(2000, store->LevelReader());
     Await([&] { return SpaceOfLevelZero() <= 3 * kTileBytes; });
     ExpectRootsButTheDropped(*store);
   }
   const auto store = OpenWhole();
   ExpectRootsButTheDropped(*store);
-  MoveBaseTo(2100, store->Levels());
+  MoveBaseTo(2100, store->LevelReader());
 }
 
 // The first base ends a tile of both lower levels, and the second one begins such tiles.
@@ -131,7 +132,7 @@ TEST_F(DroppedTilesTest, AHistoryBeginsAtAnInstalledBaseAndGivesTheNextOne) {
     const auto store = OpenWhole();
     ExpectRootsButTheDropped(*store);
     EXPECT_LE(SpaceOfLevelZero(), 5 * kTileBytes);
-    MoveBaseTo(slot + 300, store->Levels());
+    MoveBaseTo(slot + 300, store->LevelReader());
     EXPECT_EQ(checkpoint::CheckHistory(base_->get()->reader())->Root(), tree_.Root());
   }
 }

@@ -9,7 +9,7 @@
 namespace cairn::storage {
 namespace {
 
-constexpr Slot kTile = HistoryFiles::kTile;
+constexpr Slot kTile = HistoryFiles::kTileSize;
 constexpr Slot kAll = 1'000'000;
 
 Hash BlockNumber(Slot slot) {
@@ -39,15 +39,15 @@ class HistoryFilesTest : public ::testing::Test {
     }
   }
   static void WriteAll(HistoryFiles* files) {
-    for (const HistoryFiles::Piece& piece : files->Unwritten()) {
+    for (const HistoryFiles::Chunk& piece : files->UnwrittenChunks()) {
       ASSERT_TRUE(files->Write(piece).ok());
-      files->Forget(piece);
+      files->MarkWritten(piece);
     }
   }
   static void ExpectEveryRoot(const HistoryFiles& files) {
     EXPECT_EQ(files.tree().Root(), RootOf(files.tree().size()));
-    const chain::SubtreeRoot root_of =
-        chain::FromLevels([&files](std::size_t level, std::uint64_t first, std::size_t count) {
+    const chain::SubtreeRootFn root_of = chain::MakeSubtreeRootFn(
+        [&files](std::size_t level, std::uint64_t first, std::size_t count) {
           return files.Read(level, first, count);
         });
     for (Slot size = 1; size <= files.tree().size(); size += 1 + size / 3) {
@@ -94,8 +94,8 @@ TEST_F(HistoryFilesTest, NoEntryIsMadeOutOfADroppedTile) {
     WriteAll(&files);
     const chain::KeptTiles kept(0, {}, 3 * kTile);
     ASSERT_TRUE(files.KeepOnly(kept).ok());
-    EXPECT_TRUE(files.EdgeFits(kept));
-    EXPECT_FALSE(files.EdgeFits({}));
+    EXPECT_TRUE(files.TailMatches(kept));
+    EXPECT_FALSE(files.TailMatches({}));
   }
   EXPECT_EQ(Open().tree().size(), 4 * kTile);
   std::filesystem::remove(directory_.Sub("history/1"));

@@ -10,7 +10,7 @@
 namespace cairn::storage {
 namespace {
 
-constexpr Slot kTileBlocks = HistoryFiles::kTile;
+constexpr Slot kTileBlocks = HistoryFiles::kTileSize;
 
 class HistoryStoreTest : public ::testing::Test {
  protected:
@@ -30,7 +30,7 @@ class HistoryStoreTest : public ::testing::Test {
     return tree.Root();
   }
   static void AwaitWhole(const HistoryStore& store) {
-    while (!store.progress().whole()) {
+    while (!store.progress().is_complete()) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
   }

@@ -31,7 +31,8 @@ class LedgerBaseTest : public ::testing::Test {
   /// Makes a chain of cluster version 2 with values that do not compress, and commits it up to `tip`.
   void Fill(Slot length, Slot tip, Slot decided, std::size_t value_bytes = 10) {
     std::mt19937 random(5);
-    chain_ = {Genesis(), chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kSecondVersion)})};
+    chain_ = {Genesis(),
+              chain::Seal(1, Genesis()->hash, 1000, {MakeVersionRequest(kSecondVersion)})};
     while (chain_.size() <= length) {
       std::string value(value_bytes, '\0');
       std::ranges::generate(value, [&random] { return static_cast<char>(random()); });
@@ -97,11 +98,11 @@ class LedgerBaseTest : public ::testing::Test {
     }
     editor.Compact();
   }
-  Salvaged SalvageIt() {
+  SalvageResult SalvageIt() {
     ledger_.reset();
-    const Salvaged salvaged =
+    const SalvageResult salvaged =
         Salvage(dir_.path(), Genesis(), Ours(), [](const std::string&) {}).value();
-    EXPECT_EQ(salvaged.forgotten, "");
+    EXPECT_EQ(salvaged.lost_head_reason, "");
     Reopen();
     return salvaged;
   }
@@ -233,7 +234,7 @@ TEST_F(LedgerBaseTest, AnInstallReplacesUndecidedBlocksOfAnotherLeader) {
   Install(chain_[8], 8);
   Reopen();
   ExpectWhole(8, 8);
-  EXPECT_EQ(SalvageIt().missing, 0U);
+  EXPECT_EQ(SalvageIt().missing_blocks, 0U);
   ExpectWhole(8, 8);
 }
 
@@ -289,10 +290,10 @@ TEST_F(LedgerBaseTest, UndecidedBlocksThatTurnOutNotToStandOnTheBaseAreCutOff) {
 TEST_F(LedgerBaseTest, ASalvageEndsAtTheBaseAndSoDoesItsHole) {
   Fill(60, 60, 60);
   Prune(30);
-  EXPECT_EQ(SalvageIt().missing, 0U);
+  EXPECT_EQ(SalvageIt().missing_blocks, 0U);
   ExpectWhole(30, 60);
   Lose({Gap(35, 35)}, false);
-  EXPECT_EQ(SalvageIt().missing, 1U);
+  EXPECT_EQ(SalvageIt().missing_blocks, 1U);
   EXPECT_EQ(ledger_->holes(), Gaps{Gap(30, 35)});
   Repair(35, 35);
   ExpectWhole(30, 60);
@@ -319,7 +320,7 @@ TEST_F(LedgerBaseTest, ALedgerThatLostTheRecordOfItsBaseGetsItFromTheGuard) {
     editor.Compact();
   }
   EXPECT_EQ(Ledger::Open(dir_.path(), Genesis(), Ours()).status().code(), Code::kIntegrity);
-  EXPECT_EQ(SalvageIt().missing, 0U);
+  EXPECT_EQ(SalvageIt().missing_blocks, 0U);
   ExpectWhole(10, 20);
 }
 
@@ -390,7 +391,7 @@ TEST_F(LedgerBaseTest, NoTableSpansTheKeptBlocksAfterAPrune) {
   Append(21, 21);
   Reopen();  // Writes the commits since the prune to a table.
   Reclaimed();
-  const auto newest = ReadTableFacts(dir_.Sub("ledger/" + Files(".sst").back()), nullptr);
+  const auto newest = ReadTableSummary(dir_.Sub("ledger/" + Files(".sst").back()), nullptr);
   EXPECT_EQ(newest.value()->first, 21U);
   ExpectWhole(5, 21);
 }
@@ -404,7 +405,7 @@ TEST_F(LedgerBaseTest, SpaceComesBackAlsoIfAReadKeptTheTablesDuringTheCompaction
   const std::string newest = Files(".sst").back();
   // Only the compaction writes the genesis block to a newer table.
   const auto is_compacted = [&](const std::string& name) {
-    const auto facts = ReadTableFacts(dir_.Sub("ledger/" + name), nullptr);
+    const auto facts = ReadTableSummary(dir_.Sub("ledger/" + name), nullptr);
     return name > newest && facts.ok() && facts.value() && facts.value()->first == 0U;
   };
   InterruptedReads::DuringNextRead([&] {

@@ -19,7 +19,7 @@ class LedgerGateTest : public ::testing::Test {
     return Ledger::Open(dir_.path(), Genesis(), options).value();
   }
   [[nodiscard]] BlockPtr Gate(ClusterVersion version) const {
-    return chain::Seal(2, first_->hash, 2000, {VersionRequest(version)});
+    return chain::Seal(2, first_->hash, 2000, {MakeVersionRequest(version)});
   }
   /// The format versions of the head and of the guard's two records.
   [[nodiscard]] std::vector<int> Formats() const {

@@ -68,8 +68,8 @@ TEST_F(LedgerFragmentsTest, BlocksAreFoundInLogsAndInTables) {
     LedgerFragments fragments = Open();
     ExpectFound(&fragments, 0, 12);
     EXPECT_EQ(fragments.Find(13, std::nullopt), nullptr);
-    EXPECT_TRUE(fragments.damaged().empty());
-    EXPECT_TRUE(fragments.Refused().ok());
+    EXPECT_TRUE(fragments.damaged_files().empty());
+    EXPECT_TRUE(fragments.CheckNoIoError().ok());
   }
 }
 
@@ -92,7 +92,7 @@ TEST_F(LedgerFragmentsTest, TheHeadOfTheLastCommitComesFirst) {
   ASSERT_GT(fragments.heads().size(), 1U);
   EXPECT_EQ(fragments.heads().front().commits, commits_);
   EXPECT_EQ(fragments.heads().front().head, head_);
-  EXPECT_FALSE(fragments.lost_the_last());
+  EXPECT_FALSE(fragments.lost_last_record());
 }
 
 TEST_F(LedgerFragmentsTest, AHeadOfAnotherFormatVersionIsNoHeadAndIsToldOf) {
@@ -104,7 +104,7 @@ TEST_F(LedgerFragmentsTest, AHeadOfAnotherFormatVersionIsNoHeadAndIsToldOf) {
   MakeTables();
   const LedgerFragments fragments = Open();
   EXPECT_TRUE(fragments.heads().empty());
-  EXPECT_EQ(fragments.CheckKnown().code(), Code::kUsage);
+  EXPECT_EQ(fragments.CheckVersionSupported().code(), Code::kUsage);
 }
 
 TEST_F(LedgerFragmentsTest, ATableThatIsDamagedIsNamedAndTheRestIsFound) {
@@ -119,9 +119,9 @@ TEST_F(LedgerFragmentsTest, ATableThatIsDamagedIsNamedAndTheRestIsFound) {
   ExpectFound(&fragments, 9, 12);
   EXPECT_EQ(fragments.Find(8, chain_[8]->hash), nullptr);
   for (const std::string& table : tables) {
-    EXPECT_TRUE(fragments.damaged().contains(table)) << table;
+    EXPECT_TRUE(fragments.damaged_files().contains(table)) << table;
   }
-  EXPECT_TRUE(fragments.Refused().ok()) << "damage is no refusal of the system";
+  EXPECT_TRUE(fragments.CheckNoIoError().ok()) << "damage is no refusal of the system";
 }
 
 // A value may look like a record of the log. So a record behind damage, at a position where none
@@ -137,8 +137,8 @@ TEST_F(LedgerFragmentsTest, BehindDamageInALogBlocksAreFoundAndNoHeadIsBelieved)
   WriteFile(log, bytes);
   LedgerFragments fragments = Open();
   ExpectFound(&fragments, 12, 15);
-  EXPECT_TRUE(fragments.lost_the_last());
-  EXPECT_TRUE(fragments.damaged().contains(log));
+  EXPECT_TRUE(fragments.lost_last_record());
+  EXPECT_TRUE(fragments.damaged_files().contains(log));
   ASSERT_FALSE(fragments.heads().empty());
   EXPECT_LT(fragments.heads().front().commits, 8U);
 }
@@ -148,14 +148,14 @@ TEST_F(LedgerFragmentsTest, ATableSaysWhichHeadAndWhichBlocksItHolds) {
   MakeTables();
   const std::vector<std::string> tables = Files(".sst");
   ASSERT_EQ(tables.size(), 1U);
-  const auto facts = ReadTableFacts(tables[0], nullptr);
+  const auto facts = ReadTableSummary(tables[0], nullptr);
   ASSERT_TRUE(facts.ok() && facts.value().has_value());
   EXPECT_EQ(facts.value()->first, 0U);
   EXPECT_EQ(facts.value()->last, 12U);
   ASSERT_TRUE(facts.value()->head.has_value());
   EXPECT_EQ(facts.value()->head->head, head_);
   WriteFile(tables[0], "rotten");
-  const auto rotten = ReadTableFacts(tables[0], nullptr);
+  const auto rotten = ReadTableSummary(tables[0], nullptr);
   EXPECT_TRUE(rotten.ok() && !rotten.value().has_value());
 }
 

@@ -40,7 +40,7 @@ class LedgerLayoutTest : public ::testing::Test {
   [[nodiscard]] std::vector<std::string> TablesOf(Slot first, Slot last) const {
     std::vector<std::string> names = ListFiles(path_, ".sst").value();
     std::erase_if(names, [&](const std::string& name) {
-      const TableFacts facts = ReadTableFacts(path_ + "/" + name, nullptr).value().value();
+      const TableSummary facts = ReadTableSummary(path_ + "/" + name, nullptr).value().value();
       return facts.last < first || facts.first > last;
     });
     return names;

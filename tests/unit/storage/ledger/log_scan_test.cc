@@ -63,8 +63,8 @@ TEST(LogScanTest, ReadsWhatRocksdbWrote) {
     const std::string log = WriteLog(9, value_bytes);
     const LogScan scan = ScanLog(log);
     EXPECT_EQ(Keys(scan), "012345678");
-    EXPECT_FALSE(scan.damaged || scan.goes_on || scan.lost_the_last);
-    EXPECT_EQ(scan.sound, log.size());
+    EXPECT_FALSE(scan.damaged || scan.has_record_after_damage || scan.lost_last_record);
+    EXPECT_EQ(scan.intact_bytes, log.size());
   }
   EXPECT_FALSE(ScanLog("").damaged);
 }
@@ -74,20 +74,21 @@ TEST(LogScanTest, TheZerosThatALogIsWrittenOverAreItsEnd) {
     const std::string log = WriteLog(9, value_bytes);
     const LogScan scan = ScanLog(log + std::string(100'000, '\0'));
     EXPECT_EQ(Keys(scan), "012345678");
-    EXPECT_FALSE(scan.damaged || scan.goes_on || scan.lost_the_last);
-    EXPECT_EQ(scan.sound, log.size());
+    EXPECT_FALSE(scan.damaged || scan.has_record_after_damage || scan.lost_last_record);
+    EXPECT_EQ(scan.intact_bytes, log.size());
     const LogScan torn = ScanLog(log.substr(0, log.size() - 1) + std::string(100'000, '\0'));
     EXPECT_EQ(Keys(torn), "01234567");
     EXPECT_TRUE(torn.damaged);
-    EXPECT_FALSE(torn.goes_on || torn.lost_the_last);
-    EXPECT_LT(torn.sound, log.size());
+    EXPECT_FALSE(torn.has_record_after_damage || torn.lost_last_record);
+    EXPECT_LT(torn.intact_bytes, log.size());
   }
 }
 
 TEST(LogScanTest, WhatAPowerLossLeavesOfTheLastWriteIsNotTakenForLoss) {
   for (const std::size_t value_bytes : {100U, 70'000U}) {
     const std::string log = WriteLog(4, value_bytes);
-    const std::size_t begin = value_bytes == 100 ? Offset(log, 3) : ScanLog(log).sound * 3 / 4;
+    const std::size_t begin =
+        value_bytes == 100 ? Offset(log, 3) : ScanLog(log).intact_bytes * 3 / 4;
     const std::string before = log.substr(0, begin);
     for (std::size_t kept = begin; kept < log.size(); kept += 1 + (log.size() - begin) / 50) {
       std::string zeroed = log;
@@ -96,13 +97,13 @@ TEST(LogScanTest, WhatAPowerLossLeavesOfTheLastWriteIsNotTakenForLoss) {
       std::fill(tail.begin() + static_cast<std::ptrdiff_t>(begin),
                 tail.begin() + static_cast<std::ptrdiff_t>(kept) + 1, '\0');
       for (const std::string& torn : {log.substr(0, kept), zeroed}) {
-        EXPECT_FALSE(ScanLog(torn).goes_on) << kept;
+        EXPECT_FALSE(ScanLog(torn).has_record_after_damage) << kept;
         EXPECT_GE(Keys(ScanLog(torn)).size(), 3U - (value_bytes > 100 ? 1 : 0));
       }
       if (value_bytes == 100) {
         EXPECT_EQ(Keys(ScanLog(tail)), "012");
-        EXPECT_EQ(ScanLog(tail).sound, begin);
-        EXPECT_FALSE(ScanLog(tail).goes_on);
+        EXPECT_EQ(ScanLog(tail).intact_bytes, begin);
+        EXPECT_FALSE(ScanLog(tail).has_record_after_damage);
       }
     }
   }
@@ -114,7 +115,7 @@ TEST(LogScanTest, DamageBeforeTheLastRecordIsSeenAsLoss) {
     std::string flipped = log;
     flipped[at] = static_cast<char>(flipped[at] ^ 0x20);
     const LogScan scan = ScanLog(flipped);
-    EXPECT_TRUE(scan.damaged && scan.goes_on) << at;
+    EXPECT_TRUE(scan.damaged && scan.has_record_after_damage) << at;
     EXPECT_EQ(Keys(scan).size(), 8U) << at;
     EXPECT_EQ(Keys(scan).back(), '8');
   }
@@ -125,7 +126,7 @@ TEST(LogScanTest, AFlipInAnyByteOfTheLastRecordLeavesExactlyOneMore) {
   for (std::size_t at = Offset(log, 7); at < Offset(log, 9); ++at) {
     std::string flipped = log;
     flipped[at] = static_cast<char>(flipped[at] ^ 0x10);
-    EXPECT_EQ(ScanLog(flipped).one_more, at >= Offset(log, 8)) << at;
+    EXPECT_EQ(ScanLog(flipped).ends_with_one_bad_record, at >= Offset(log, 8)) << at;
   }
 }
 
@@ -134,10 +135,10 @@ TEST(LogScanTest, BehindAZeroedPageItGoesOnWithoutTrustingThePlace) {
   std::string zeroed = log;
   std::fill_n(zeroed.begin() + 4096, 4096, '\0');
   const LogScan scan = ScanLog(zeroed);
-  EXPECT_TRUE(scan.damaged && scan.goes_on && scan.lost_the_last);
+  EXPECT_TRUE(scan.damaged && scan.has_record_after_damage && scan.lost_last_record);
   EXPECT_GE(scan.records.size(), 24U);
-  EXPECT_TRUE(scan.records.front().certain);
-  EXPECT_FALSE(scan.records.back().certain);
+  EXPECT_TRUE(scan.records.front().at_boundary);
+  EXPECT_FALSE(scan.records.back().at_boundary);
 }
 
 TEST(LogScanTest, TheNextBlockIsTrustedAgain) {
@@ -146,9 +147,9 @@ TEST(LogScanTest, TheNextBlockIsTrustedAgain) {
   std::string zeroed = log;
   std::fill_n(zeroed.begin() + 4096, 4096, '\0');
   const LogScan scan = ScanLog(zeroed);
-  EXPECT_TRUE(scan.records.back().certain);
-  EXPECT_TRUE(scan.goes_on);
-  EXPECT_FALSE(scan.lost_the_last);
+  EXPECT_TRUE(scan.records.back().at_boundary);
+  EXPECT_TRUE(scan.has_record_after_damage);
+  EXPECT_FALSE(scan.lost_last_record);
 }
 
 TEST(LogScanTest, AnyBytesAreScanned) {
@@ -158,7 +159,7 @@ TEST(LogScanTest, AnyBytesAreScanned) {
   }
   EXPECT_TRUE(ScanLog(bytes).records.empty());
   EXPECT_TRUE(ScanLog(bytes).damaged);
-  EXPECT_FALSE(ScanLog(std::string(3 * kBlock, '\0')).goes_on);
+  EXPECT_FALSE(ScanLog(std::string(3 * kBlock, '\0')).has_record_after_damage);
 }
 
 }  // namespace

@@ -116,7 +116,7 @@ TEST_F(PreallocatedLogTest, ALogWithZerosBehindItsRecordsOpens) {
   Restore(durable, path);
   std::size_t zeros = 0;
   for (const auto& [file, content] : durable) {
-    zeros += file.ends_with(".log") ? content.size() - ScanLog(content).sound : 0;
+    zeros += file.ends_with(".log") ? content.size() - ScanLog(content).intact_bytes : 0;
   }
   EXPECT_GT(zeros, 0U) << "the log has no zeros at its end, so nothing is tried";
   std::unique_ptr<rocksdb::DB> db;

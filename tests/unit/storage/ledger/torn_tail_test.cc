@@ -62,8 +62,8 @@ TEST_F(TornTailTest, ItIsWhatStandsBehindTheLastWholeWriteOfTheLogAndOfTheManife
     const std::vector<TornTail> tails = Find();
     ASSERT_EQ(tails.size(), 1U) << name;
     EXPECT_EQ(tails[0].name, name);
-    EXPECT_EQ(tails[0].sound, sound.size());
-    EXPECT_EQ(tails[0].end, kTorn);
+    EXPECT_EQ(tails[0].intact_bytes, sound.size());
+    EXPECT_EQ(tails[0].torn_data, kTorn);
     Write(name, sound);
   }
 }

@@ -53,7 +53,7 @@ class LedgerMigrationTest : public ::testing::Test {
     DataDirectory directory = DataDirectory::Open(path, Genesis()->hash, "test", 1).value();
     OpenedLedger opened =
         OpenOrSalvage(&directory, Genesis(), Ours(), [](const std::string&) {}).value();
-    EXPECT_FALSE(opened.forgot);
+    EXPECT_FALSE(opened.discarded);
     return std::move(opened.ledger);
   }
   static Status Migrate(Ledger* ledger) {

@@ -27,7 +27,7 @@ class Store {
     auto& there = blocks_[block->slot()];
     there.insert(there.begin(), block);
   }
-  ChainWalk::Find Find() const {
+  ChainWalk::BlockFinder Find() const {
     return [this](Slot slot, const std::optional<Hash>& hash) -> BlockPtr {
       const auto found = blocks_.find(slot);
       if (found != blocks_.end()) {
@@ -68,7 +68,7 @@ Walked WalkAll(const std::vector<BlockPtr>& chain, Slot decided, const Store& st
     walked.blocks[block->slot()] = block;
   }
   walked.holes = walk.holes();
-  walked.missing = walk.missing();
+  walked.missing = walk.missing_blocks();
   return walked;
 }
 
@@ -108,7 +108,7 @@ TEST(ChainWalkTest, AMissingBlockAndTheDoubtfulOnesBelowItAreAHole) {
   store.Lose(50);
   store.Lose(48);
   const Walked walked = WalkAll(chain, 58, store);
-  EXPECT_EQ(walked.holes, (std::vector<replica::Hole>{{48 - kDoubtfulSlots, 50, chain[50]->hash}}));
+  EXPECT_EQ(walked.holes, (std::vector<replica::Hole>{{48 - kSuspectSlots, 50, chain[50]->hash}}));
   EXPECT_EQ(walked.missing, 2U);
   EXPECT_EQ(walked.blocks.size(), chain.size() - 2);  // The doubtful ones are kept.
   ExpectRight(chain, walked);
@@ -121,8 +121,8 @@ TEST(ChainWalkTest, HolesFarFromEachOtherStayApart) {
   store.Lose(30);
   const Walked walked = WalkAll(chain, 100, store);
   ASSERT_EQ(walked.holes.size(), 2U);
-  EXPECT_EQ(walked.holes[0], (replica::Hole{30 - kDoubtfulSlots, 30, chain[30]->hash}));
-  EXPECT_EQ(walked.holes[1], (replica::Hole{90 - kDoubtfulSlots, 90, chain[90]->hash}));
+  EXPECT_EQ(walked.holes[0], (replica::Hole{30 - kSuspectSlots, 30, chain[30]->hash}));
+  EXPECT_EQ(walked.holes[1], (replica::Hole{90 - kSuspectSlots, 90, chain[90]->hash}));
   ExpectRight(chain, walked);
 }
 
@@ -171,7 +171,7 @@ TEST(ChainWalkTest, ABlockThatDoesNotFitFromAboveIsMissing) {
   Store store(chain);
   store.Replace(Extend(chain[29], "forged"));
   const Walked walked = WalkAll(chain, 60, store);
-  EXPECT_EQ(walked.holes, (std::vector<replica::Hole>{{30 - kDoubtfulSlots, 30, chain[30]->hash}}));
+  EXPECT_EQ(walked.holes, (std::vector<replica::Hole>{{30 - kSuspectSlots, 30, chain[30]->hash}}));
   ExpectRight(chain, walked);
 }
 
@@ -184,7 +184,7 @@ TEST(ChainWalkTest, ALedgerOfNothingButItsHeadIsOneHole) {
 }
 
 TEST(ChainWalkTest, WhatIsDoubtedIsMoreThanALeaderHasInFlight) {
-  static_assert(kDoubtfulSlots > 2 * kMaxSlotsInFlight);
+  static_assert(kSuspectSlots > 2 * kMaxSlotsInFlight);
 }
 
 }  // namespace

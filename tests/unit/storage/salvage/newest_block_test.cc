@@ -69,7 +69,7 @@ class NewestBlockTest : public ::testing::Test {
   void RotTheTableOfTheHead() {
     Stop();
     for (const auto& entry : fs::directory_iterator(path_ + "/ledger")) {
-      if (const auto facts = ReadTableFacts(entry.path(), nullptr).value();
+      if (const auto facts = ReadTableSummary(entry.path(), nullptr).value();
           facts && facts->head && facts->head->commits == commits_) {
         FlipBit(entry.path(), 20);
       }
@@ -77,7 +77,7 @@ class NewestBlockTest : public ::testing::Test {
   }
   void ExpectHole() {
     Start();
-    ASSERT_FALSE(opened_.forgot);
+    ASSERT_FALSE(opened_.discarded);
     Ledger& ledger = *opened_.ledger;
     EXPECT_EQ(ledger.head(), head_);
     EXPECT_EQ(ledger.commits(), commits_);
@@ -93,7 +93,7 @@ class NewestBlockTest : public ::testing::Test {
   }
   void ExpectForgotten() {
     Start();
-    EXPECT_TRUE(opened_.forgot);
+    EXPECT_TRUE(opened_.discarded);
   }
   [[nodiscard]] std::string GuardPath() const { return path_ + "/guard"; }
 

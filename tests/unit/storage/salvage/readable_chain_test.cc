@@ -34,14 +34,14 @@ class ReadableChainTest : public ::testing::Test {
 TEST_F(ReadableChainTest, ItEndsWithTheHighestBlockThatCanBeReadAndNamesItsGaps) {
   Delete({BlockKey(60), BlockKey(20), BlockKey(21)});
   const auto chain = Open(false).value();
-  EXPECT_EQ(chain->named_tip(), 60U);
+  EXPECT_EQ(chain->recorded_tip(), 60U);
   EXPECT_EQ(chain->record().head.decided, 59U);
   EXPECT_EQ(chain->record().tip_hash, chain_[59]->hash);
   ASSERT_EQ(chain->gaps().size(), 1U);
   EXPECT_EQ(chain->gaps()[0].first, 20U);
   EXPECT_EQ(chain->gaps()[0].last, 21U);
-  EXPECT_TRUE(chain->InDoubt(19));
-  EXPECT_FALSE(chain->InDoubt(22));
+  EXPECT_TRUE(chain->IsSuspect(19));
+  EXPECT_FALSE(chain->IsSuspect(22));
   for (Slot slot = 0; slot <= 61; ++slot) {
     EXPECT_EQ(chain->Read(slot).value() == nullptr, slot == 20 || slot == 21 || slot >= 60) << slot;
   }

@@ -39,7 +39,7 @@ class StoppedNode {
       if (moves_head) {
         ledger->MoveHead();
       }
-      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {VersionRequest(kFifthVersion)}));
+      chain.push_back(chain::Seal(1, Genesis()->hash, 1000, {MakeVersionRequest(kFifthVersion)}));
       ledger->Commit(Accept(1, {chain.back()}));
       for (Slot slot = 2; slot <= 150; ++slot) {
         Extend(ledger, 1, slot);
@@ -243,10 +243,10 @@ class RotTest : public ::testing::TestWithParam<std::pair<Slot, bool>> {
     const Incarnation incarnation = opened->directory.identity().incarnation;
     if (incarnation != node_.incarnation) {
       EXPECT_EQ(recovery.ledger->head(), replica::LedgerHead{});
-      EXPECT_TRUE(recovery.forgot || opened->directory.created());
+      EXPECT_TRUE(recovery.discarded || opened->directory.created());
       return Outcome::kForgot;
     }
-    EXPECT_FALSE(recovery.forgot);
+    EXPECT_FALSE(recovery.discarded);
     EXPECT_EQ(recovery.ledger->head(), node_.head);
     EXPECT_EQ(recovery.ledger->commits(), node_.commits);
     EXPECT_EQ(recovery.ledger->base(), node_.base);
@@ -267,7 +267,7 @@ class RotTest : public ::testing::TestWithParam<std::pair<Slot, bool>> {
     const auto again = Open(path);
     ASSERT_TRUE(again.has_value());
     EXPECT_TRUE(again->said.empty()) << again->said.front();
-    EXPECT_FALSE(again->recovery.forgot || again->recovery.salvaged);
+    EXPECT_FALSE(again->recovery.discarded || again->recovery.salvaged);
     EXPECT_TRUE(again->recovery.ledger->holes().empty());
     if (outcome != Outcome::kForgot) {
       const auto checked =

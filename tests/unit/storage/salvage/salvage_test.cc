@@ -34,14 +34,14 @@ class SalvageTest : public ::testing::Test {
     editor.Delete(BlockKey(slot));
     editor.Compact();
   }
-  Result<Salvaged> Run(const Ledger::Options& options = Ours()) {
+  Result<SalvageResult> Run(const Ledger::Options& options = Ours()) {
     return Salvage(dir_.path(), Genesis(), options,
                    [this](const std::string& step) { steps_.push_back(step); });
   }
-  Salvaged RunOrFail() {
-    const Result<Salvaged> salvaged = Run();
+  SalvageResult RunOrFail() {
+    const Result<SalvageResult> salvaged = Run();
     EXPECT_TRUE(salvaged.ok()) << salvaged.status().message();
-    return salvaged.ok() ? salvaged.value() : Salvaged();
+    return salvaged.ok() ? salvaged.value() : SalvageResult();
   }
   /// Expects that the salvage left nothing behind.
   void ExpectUntouched() const {
@@ -58,12 +58,12 @@ class SalvageTest : public ::testing::Test {
 };
 
 TEST_F(SalvageTest, TheNewLedgerIsTheOldOneWhichIsKept) {
-  const Salvaged salvaged = RunOrFail();
-  EXPECT_EQ(salvaged.forgotten, "");
+  const SalvageResult salvaged = RunOrFail();
+  EXPECT_EQ(salvaged.lost_head_reason, "");
   EXPECT_TRUE(salvaged.holes.empty());
-  EXPECT_EQ(salvaged.missing, 0U);
-  EXPECT_EQ(salvaged.quarantined, dir_.Sub("quarantine/ledger-1"));
-  EXPECT_TRUE(fs::exists(salvaged.quarantined + "/CURRENT"));
+  EXPECT_EQ(salvaged.missing_blocks, 0U);
+  EXPECT_EQ(salvaged.quarantine_path, dir_.Sub("quarantine/ledger-1"));
+  EXPECT_TRUE(fs::exists(salvaged.quarantine_path + "/CURRENT"));
   EXPECT_EQ(steps_.size(), 5U) << "each of them is one that a crash may come before";
   const auto ledger = Open();
   EXPECT_EQ(ledger->head(), head_);
@@ -72,24 +72,25 @@ TEST_F(SalvageTest, TheNewLedgerIsTheOldOneWhichIsKept) {
 
 TEST_F(SalvageTest, ALostDecidedBlockIsAHoleWithWhatIsInDoubtBelowIt) {
   Lose(30);
-  const Salvaged salvaged = RunOrFail();
+  const SalvageResult salvaged = RunOrFail();
   const std::vector<replica::Hole> expected = {{14, 30, chain_[30]->hash}};
-  EXPECT_EQ(salvaged.forgotten, "");
+  EXPECT_EQ(salvaged.lost_head_reason, "");
   EXPECT_EQ(salvaged.holes, expected);
-  EXPECT_EQ(salvaged.missing, 1U);
+  EXPECT_EQ(salvaged.missing_blocks, 1U);
   EXPECT_EQ(Open()->holes(), expected);
 }
 
 TEST_F(SalvageTest, ALostBlockThatIsNotDecidedIsAHoleThatNamesItsHash) {
   Lose(47);
-  EXPECT_EQ(RunOrFail().forgotten, "");
+  EXPECT_EQ(RunOrFail().lost_head_reason, "");
   EXPECT_EQ(Open()->holes(), (std::vector<replica::Hole>{{31, 47, chain_[47]->hash}}));
   EXPECT_EQ(Open()->head(), head_);
 }
 
 TEST_F(SalvageTest, WithoutItsGuardALedgerMayHaveForgottenAndNothingIsChanged) {
   fs::remove(dir_.Sub("guard"));
-  EXPECT_TRUE(Contains(RunOrFail().forgotten, "the guard file " + dir_.Sub("guard is gone")));
+  EXPECT_TRUE(
+      Contains(RunOrFail().lost_head_reason, "the guard file " + dir_.Sub("guard is gone")));
   EXPECT_TRUE(steps_.empty());
   ExpectUntouched();
 }
@@ -102,9 +103,10 @@ TEST_F(SalvageTest, TheLedgerOfAnotherNodeIsRefusedAndOfAnotherLifeForgotten) {
   EXPECT_TRUE(Contains(refused, "is that of node 1 ")) << refused.message();
   options = Ours();
   options.incarnation = 100;
-  const Result<Salvaged> salvaged = Run(options);
+  const Result<SalvageResult> salvaged = Run(options);
   ASSERT_TRUE(salvaged.ok()) << salvaged.status().message();
-  EXPECT_TRUE(Contains(salvaged->forgotten, "another incarnation")) << salvaged->forgotten;
+  EXPECT_TRUE(Contains(salvaged->lost_head_reason, "another incarnation"))
+      << salvaged->lost_head_reason;
   ExpectUntouched();
 }
 

@@ -28,7 +28,7 @@ class CheckpointTakerTest : public BaseStage {
       (void)machine_->Apply(chain_.at(machine_->applied() + 1), &budget);
     }
   }
-  std::unique_ptr<CheckpointTaker> Take(const chain::ReadLevel& levels) {
+  std::unique_ptr<CheckpointTaker> Take(const chain::LevelReader& levels) {
     return std::make_unique<CheckpointTaker>(path_, machine_->applied(), state_.get(),
                                              node_.ledger.get(), levels);
   }
@@ -56,7 +56,7 @@ TEST_F(CheckpointTakerTest, TheDigestDependsOnTheChainAlone) {
         (void)taker->Poll();
       }
     }
-    const CheckpointTaker::Taken file = AwaitCheckpoint(taker.get());
+    const CheckpointTaker::FileResult file = AwaitCheckpoint(taker.get());
     ASSERT_TRUE(file.ok()) << file.status().message();
     EXPECT_EQ(file.value()->index()->digest(), expected) << seed;
     EXPECT_EQ(RowsOf(*state_, 0), RowsOf(TableAt(kTip), 0));
@@ -75,7 +75,7 @@ TEST_F(CheckpointTakerTest, SeparateValuesGiveTheSameDigestAndALoadSeparatesTheO
   constexpr Slot kSlot = kTip + 1;
   chain_.push_back(chain::Seal(
       kSlot, chain_.back()->hash, chain_.back()->header.time,
-      {VersionRequest(kFifthVersion), {1, kSlot, kSlot, 0, Op::kPut, "large1", Large(kSlot)}}));
+      {MakeVersionRequest(kFifthVersion), {1, kSlot, kSlot, 0, Op::kPut, "large1", Large(kSlot)}}));
   Open("upgraded", 12 << 20);
   for (const Slot slot : {kTip, kSlot}) {
     ApplyUpTo(slot);
@@ -94,7 +94,8 @@ TEST_F(CheckpointTakerTest, SeparateValuesGiveTheSameDigestAndALoadSeparatesTheO
     EXPECT_EQ(index.value()->digest(), DigestAt(kSlot));
     Open(is_loaded ? "reloaded" : "loaded", 1000);
     ASSERT_TRUE(
-        state_->LoadBase(checkpoint::FileReader::Of(file).value(), [](std::size_t) {}).ok());
+        state_->LoadBase(checkpoint::FileReader::FromString(file).value(), [](std::size_t) {})
+            .ok());
     EXPECT_TRUE(RowsOf(*state_, kSlot) == RowsOf(TableAt(kSlot), kSlot));
   }
 }

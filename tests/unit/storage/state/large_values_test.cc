@@ -70,13 +70,13 @@ class LargeValuesTest : public ::testing::Test {
     });
     return rows;
   }
-  void Upgrade() { Apply({VersionRequest(kFifthVersion)}); }
+  void Upgrade() { Apply({MakeVersionRequest(kFifthVersion)}); }
   /// Closes the state, passes its database to `use`, and opens the state again.
   void WithDatabase(const std::function<void(rocksdb::DB*)>& use) {
     ASSERT_TRUE(state_->Flush().ok());
     state_.reset();
     std::unique_ptr<rocksdb::DB> db;
-    ASSERT_TRUE(rocksdb::DB::Open(StateOptions(nullptr, std::make_shared<BackgroundTrouble>()),
+    ASSERT_TRUE(rocksdb::DB::Open(StateOptions(nullptr, std::make_shared<StateErrorListener>()),
                                   dir_.Sub("state"), DbOutPtr(&db))
                     .ok());
     use(db.get());
@@ -205,12 +205,12 @@ TEST_F(LargeValuesTest, AMissingOrWrongValueRowIsDamage) {
 }
 
 TEST_F(LargeValuesTest, TheFormatChangesWithClusterVersionFive) {
-  Apply({VersionRequest(kFourthVersion), Of(Op::kPut, "a", Value(50'000)),
+  Apply({MakeVersionRequest(kFourthVersion), Of(Op::kPut, "a", Value(50'000)),
          Of(Op::kPut, "b", Value(50'000))});
   EXPECT_EQ(SeparateKeys(), "");
   EXPECT_EQ(state_->Get("a")->front(), 4);
   Upgrade();
-  Apply({Of(Op::kPut, "b", Value(kLargeSeparateValue)), Of(Op::kPut, "c", Value(950))});
+  Apply({Of(Op::kPut, "b", Value(kMinSeparateBlobBytes)), Of(Op::kPut, "c", Value(950))});
   EXPECT_EQ(SeparateKeys(), "b");
   EXPECT_EQ(state_->Get("a")->front(), 6) << "release 0.4.0 reads formats 4 and 5";
   EXPECT_TRUE(RowsOf(*state_) == RowsOf(table_));
@@ -223,7 +223,7 @@ TEST_F(LargeValuesTest, ValuesOfTwoKilobytesLeaveTheTablesOnlyAtClusterVersionFi
              Of(Op::kPut, "b" + std::to_string(i), Value(2'000))});
     }
     std::uint64_t bytes = 0;
-    WithDatabase([&bytes](rocksdb::DB* db) { bytes = LargeValuesIn(db).all; });
+    WithDatabase([&bytes](rocksdb::DB* db) { bytes = GetBlobUsage(db).total; });
     return bytes;
   };
   EXPECT_EQ(blob_bytes_after_puts(), 0U);
@@ -253,7 +253,7 @@ TEST_F(LargeValuesTest, ASmallChangeIsOneRow) {
   Overlay overlay;
   overlay.Put("ka", std::string(10, '\0'));
   overlay.Erase("kc");
-  overlay.Settle();
+  overlay.ApplyPending();
   std::string keys;
   const RowSink note = [&keys](std::string_view key, auto /*value*/, bool /*merges*/) {
     keys += key;
@@ -285,10 +285,10 @@ TEST_F(LargeValuesTest, CountsKeyListsWeightsAndDeletesReadNoLargeValue) {
     }
   }
   EXPECT_EQ(kv::ReadRange(*machine_, {.count_only = true, .counts_rest = true}).count, 9U);
-  EXPECT_EQ(machine_->store().SizeOf("2"), model_.store().SizeOf("2"));
+  EXPECT_EQ(machine_->store().ApproximateSize("2"), model_.store().ApproximateSize("2"));
 
   StateWeight weight(state_.get());
-  while (!weight.NoteSome() || !weight.ReadSome()) {
+  while (!weight.ScanOverlays() || !weight.ScanDatabase()) {
   }
   std::uint64_t expected = 0;
   for (const auto& [key, row] : RowsOf(table_)) {
@@ -324,7 +324,7 @@ TEST_F(LargeValuesTest, APowerLossDuringTheChangeOfFormatLeavesAWholeBlock) {
     });
     machine_.emplace(&life.state(), 10);
     for (const std::size_t bytes : {50'000, 50'000, 5'000, 1}) {
-      Apply({VersionRequest(flushed == 0 ? kFourthVersion : kFifthVersion),
+      Apply({MakeVersionRequest(flushed == 0 ? kFourthVersion : kFifthVersion),
              Of(Op::kPut, "a", Value(bytes)), Of(Op::kPut, std::to_string(flushed), Value(5'000))});
       rows_at.push_back(RowsOf(table_));
       ASSERT_TRUE(life.state().Flush().ok());

@@ -112,7 +112,7 @@ TEST(StateCrashTest, APowerLossAtAnyChangeLeavesAWholeBlockAndAllThatWasTakenIn)
 
 TEST(StateCrashTest, APowerLossAmongLargeValuesLeavesAWholeBlockAndAllThatWasTakenIn) {
   const TempDirectory dir;
-  const std::vector<CrashImage> wrecks = RunAndWreck(dir.path(), 12 * kLargeValue);
+  const std::vector<CrashImage> wrecks = RunAndWreck(dir.path(), 12 * kMinBlobBytes);
   ASSERT_EQ(Count(wrecks, "link "), 0);
   ASSERT_GT(Count(wrecks, "delete "), 3);
   LosePower(dir, wrecks);
@@ -156,7 +156,7 @@ TEST(StateCrashTest, WhatACrashLeftOfTheWritersWorkIsRemovedAndNeverWrittenTo) {
   }
   // The crash came while the file had both names.
   ASSERT_EQ(TableFiles(dir.Sub("state")).size(), 1U);
-  const std::string incoming = IncomingFile(dir.Sub("state"));
+  const std::string incoming = IncomingFilePath(dir.Sub("state"));
   std::filesystem::create_hard_link(TableFiles(dir.Sub("state")).front(), incoming);
   {
     StateLife life(dir.path());

@@ -61,14 +61,14 @@ TEST_P(StateEraserTest, WaitsForAnOlderSnapshotAndThenErasesASingleValue) {
   EXPECT_FALSE(EndsWithin(&eraser, 200));
   AwaitRocksDb();
   EXPECT_TRUE(IsInAFile(1));
-  EXPECT_EQ(StateEraser::LastErased(*state_), 0U);
+  EXPECT_EQ(StateEraser::LastErasedBase(*state_), 0U);
   snapshot.reset();
   ASSERT_TRUE(EndsWithin(&eraser, 60'000));
   EXPECT_FALSE(IsInAFile(1));
   AwaitRocksDb();
   EXPECT_TRUE(IsInAFile(2));
   EXPECT_EQ(state_->Get("s2"), ValueOf(2));
-  EXPECT_EQ(StateEraser::LastErased(*state_), 7U);
+  EXPECT_EQ(StateEraser::LastErasedBase(*state_), 7U);
 }
 
 TEST_P(StateEraserTest, DeletesTheFilesThatAReadKeptDuringTheCompaction) {
@@ -80,7 +80,7 @@ TEST_P(StateEraserTest, DeletesTheFilesThatAReadKeptDuringTheCompaction) {
   InterruptedReads::DuringNextRead([&eraser] { EXPECT_FALSE(EndsWithin(&eraser, 300)); });
   EXPECT_EQ(state_->Get("s2"), ValueOf(2));
   ASSERT_TRUE(InterruptedReads::HasRun());
-  ASSERT_TRUE(EndsWithin(&eraser, 30'000)) << eraser.Files();
+  ASSERT_TRUE(EndsWithin(&eraser, 30'000)) << eraser.DescribeRemainingFiles();
   EXPECT_FALSE(IsInAFile(1));
 }
 

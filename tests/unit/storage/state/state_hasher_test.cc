@@ -57,7 +57,8 @@ TEST_F(StateHasherTest, ItHashesTheCapturedStateWhileBlocksGoOnAndWritesNothing)
 TEST_F(StateHasherTest, TheDigestCoversEachKindOfRowAndNeverChangesItsDefinition) {
   Overwrite(0, 3, 10);
   EXPECT_EQ(DigestOfModel(), 0x05fc202432a813ddU);
-  for (const std::string& row : {std::string("k1"), kv::Effects::RowKey(1), std::string("s1")}) {
+  for (const std::string& row :
+       {std::string("k1"), kv::EffectsRecorder::RowKey(1), std::string("s1")}) {
     const std::uint64_t before = DigestOfModel();
     model_.Put(row, "changed");
     EXPECT_NE(DigestOfModel(), before) << row;

@@ -28,7 +28,7 @@ void ChangeBoth(Overlay* overlay, Model* model, std::mt19937_64* random, int cha
       (*model)[key] = value;
     }
   }
-  overlay->Settle();
+  overlay->ApplyPending();
 }
 
 TEST(OverlayTest, RemembersTheLastChangeOfEachKey) {
@@ -71,13 +71,13 @@ TEST(OverlayTest, ACursorWalksItsRangeInOrder) {
            {"", ""}, {"key1", "key2"}, {"key15", ""}, {"", "key7"}, {"key3", "key3"}, {"z", ""}}) {
     auto expected = model.lower_bound(from);
     const auto end = to.empty() ? model.end() : model.lower_bound(to);
-    for (Overlay::Cursor at(&overlay, from, to); at.at() != nullptr; at.Next(), ++expected) {
+    for (Overlay::Cursor at(&overlay, from, to); at.current() != nullptr; at.Next(), ++expected) {
       ASSERT_NE(expected, end);
       EXPECT_TRUE(at.IsAt(expected->first));
     }
     EXPECT_EQ(expected, end) << from << " .. " << to;
   }
-  EXPECT_EQ(Overlay::Cursor(nullptr, "", "").at(), nullptr);
+  EXPECT_EQ(Overlay::Cursor(nullptr, "", "").current(), nullptr);
 }
 
 TEST(OverlayTest, ACursorWalksWhatWasThereAtAMark) {
@@ -92,8 +92,8 @@ TEST(OverlayTest, ACursorWalksWhatWasThereAtAMark) {
   ChangeBoth(&overlay, &present, &random, 500);
   for (const auto& [mark, model] : marked) {
     Model walked;
-    for (Overlay::Cursor at(&overlay, "", "", mark); at.at() != nullptr; at.Next()) {
-      walked.emplace(at.at()->key(), Text(at.at()->value()));
+    for (Overlay::Cursor at(&overlay, "", "", mark); at.current() != nullptr; at.Next()) {
+      walked.emplace(at.current()->key(), Text(at.current()->value()));
     }
     EXPECT_EQ(walked, model);
   }
@@ -105,7 +105,7 @@ TEST(OverlayTest, KeysAndValuesAreAnyBytes) {
   overlay.Put("", zeros);
   overlay.Put(zeros, "");
   overlay.Put("large", std::string(3 << 20, 'x'));
-  overlay.Settle();
+  overlay.ApplyPending();
   EXPECT_EQ(overlay.Find("")->value(), zeros);
   EXPECT_EQ(overlay.Find(zeros)->value(), "");
   EXPECT_EQ(overlay.Find("large")->value()->size(), std::size_t{3} << 20);
@@ -116,8 +116,8 @@ TEST(OverlayTest, AKeyThatChangesForEverTakesItsMemoryOnceAndItsReplayEachTime) 
   for (std::size_t i = 0; i < 100'000; ++i) {
     overlay.Put("key", std::string(i % 1000, 'x'));  // Grows step by step, as a session does.
   }
-  overlay.Settle();
-  EXPECT_LT(overlay.held_bytes(), 20'000U);
+  overlay.ApplyPending();
+  EXPECT_LT(overlay.memory_bytes(), 20'000U);
   EXPECT_GT(overlay.changed_bytes(), 100'000U * 500);
 }
 

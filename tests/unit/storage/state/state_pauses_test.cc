@@ -18,7 +18,7 @@ class StatePausesTest : public ::testing::Test {
  protected:
   StatePausesTest() {
     Open();
-    Add({VersionRequest(kSecondVersion), Next(Op::kLease, api::EncodeGrant({7, 5}))});
+    Add({MakeVersionRequest(kSecondVersion), Next(Op::kLease, api::EncodeGrant({7, 5}))});
   }
 
   void Open() {

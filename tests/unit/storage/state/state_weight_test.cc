@@ -12,9 +12,9 @@ namespace {
 
 std::uint64_t Weigh(const State& state) {
   StateWeight weight(&state);
-  while (!weight.NoteSome()) {
+  while (!weight.ScanOverlays()) {
   }
-  while (!weight.ReadSome()) {
+  while (!weight.ScanDatabase()) {
   }
   return weight.bytes().value_or(~std::uint64_t{0});
 }
@@ -40,7 +40,7 @@ TEST(StateWeightTest, EachKeyCountsOnceInWhicheverLayerItLies) {
   for (int number = 1000; number < 3000; ++number) {
     state->Erase("s" + std::to_string(10'000 + number));
   }
-  state->Put(kv::Effects::RowKey(7), "no checkpoint has effects");
+  state->Put(kv::EffectsRecorder::RowKey(7), "no checkpoint has effects");
   const std::uint64_t left = 1000 * (kRow + 100) + 3000 * (kRow + 1000);
   EXPECT_EQ(Weigh(*state), left);
   ASSERT_TRUE(state->Flush().ok());
@@ -60,7 +60,7 @@ TEST(StateWeightTest, ItCountsTheKeysOfTheStoreAndNoOtherRows) {
   store.Put("new", "2", 0, {2, 3});
   ASSERT_TRUE(store.Delete("deleted"));
   StateWeight weight(state.get());
-  while (!weight.NoteSome() || !weight.ReadSome()) {
+  while (!weight.ScanOverlays() || !weight.ScanDatabase()) {
   }
   EXPECT_EQ(weight.keys(), 3U);
 }

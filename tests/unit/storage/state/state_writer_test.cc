@@ -12,7 +12,7 @@ namespace cairn::storage {
 namespace {
 
 std::unique_ptr<rocksdb::DB> OpenDatabase(const std::string& path) {
-  rocksdb::Options options = StateOptions(nullptr, std::make_shared<BackgroundTrouble>());
+  rocksdb::Options options = StateOptions(nullptr, std::make_shared<StateErrorListener>());
   options.create_if_missing = true;
   std::unique_ptr<rocksdb::DB> db;
   const rocksdb::Status status = rocksdb::DB::Open(options, path, DbOutPtr(&db));
@@ -25,7 +25,7 @@ std::shared_ptr<const Overlay> Changes(const std::string& put, const std::string
   const auto overlay = std::make_shared<Overlay>();
   overlay->Put(put, "value of " + put);
   overlay->Erase(erased);
-  overlay->Settle();
+  overlay->ApplyPending();
   return overlay;
 }
 
@@ -44,10 +44,10 @@ class StateWriterTest : public ::testing::Test {
 
 TEST_F(StateWriterTest, WhenItIsIdleTheDatabaseHasWhatTheOverlaysChanged) {
   StateWriter writer(db_.get(), path_);
-  EXPECT_TRUE(writer.Idle());
+  EXPECT_TRUE(writer.IsIdle());
   writer.Start(Changes("first"));
   ASSERT_TRUE(writer.Wait().ok());
-  EXPECT_TRUE(writer.Idle());
+  EXPECT_TRUE(writer.IsIdle());
   EXPECT_EQ(Get("first"), "value of first");
   writer.Start(Changes("second", "first"));
   EXPECT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
@@ -69,7 +69,7 @@ TEST_F(StateWriterTest, FreeingAnOverlayDoesNotCountAsAWrite) {
   writer.Discard({nullptr, [release = released.get_future().share()](const Overlay* /*none*/) {
                     release.wait();
                   }});
-  EXPECT_TRUE(writer.Idle());
+  EXPECT_TRUE(writer.IsIdle());
   EXPECT_TRUE(writer.Wait().ok());
   released.set_value();
 }
@@ -77,7 +77,7 @@ TEST_F(StateWriterTest, FreeingAnOverlayDoesNotCountAsAWrite) {
 TEST_F(StateWriterTest, AFileThatACrashLeftIsRemovedAndNotWrittenInto) {
   const std::string table = dir_.Sub("a table of the database");
   WriteFile(table, "precious");
-  std::filesystem::create_hard_link(table, IncomingFile(path_));
+  std::filesystem::create_hard_link(table, IncomingFilePath(path_));
   StateWriter writer(db_.get(), path_);
   writer.Start(Changes("key"));
   EXPECT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
@@ -89,7 +89,7 @@ TEST_F(StateWriterTest, AFileThatACrashLeftIsRemovedAndNotWrittenInto) {
 TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
   constexpr int kRounds = 40;
   StateWriter writer(db_.get(), path_);
-  const std::string value(10 * kLargeValue, 'v');
+  const std::string value(10 * kMinBlobBytes, 'v');
   ASSERT_TRUE(db_->SetOptions({{"blob_compression_type", "kNoCompression"}}).ok());
   for (int round = 0; round < kRounds; ++round) {
     const auto overlay = std::make_shared<Overlay>();
@@ -97,7 +97,7 @@ TEST_F(StateWriterTest, OldLargeValuesDoNotFillTheDisk) {
     for (int key = 0; key < 9; ++key) {
       overlay->Put("changes" + std::to_string(key), value);
     }
-    overlay->Settle();
+    overlay->ApplyPending();
     writer.Start(overlay);
     ASSERT_TRUE(writer.Wait().ok()) << writer.Wait().ToString();
     ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
@@ -118,12 +118,12 @@ TEST(StateWriterErrorTest, AfterAnErrorNothingMoreIsWritten) {
   const TempDirectory dir{MemoryDirectory()};
   const std::string path = dir.Sub("state");
   const std::unique_ptr<rocksdb::DB> db = OpenDatabase(path);
-  std::filesystem::create_directory(IncomingFile(path));  // The first write fails.
+  std::filesystem::create_directory(IncomingFilePath(path));  // The first write fails.
   StateWriter writer(db.get(), path);
   for (int attempt = 0; attempt < 2; ++attempt) {
     writer.Start(Changes("key"));
     EXPECT_FALSE(writer.Wait().ok());
-    std::filesystem::remove(IncomingFile(path));
+    std::filesystem::remove(IncomingFilePath(path));
   }
   std::string value;
   EXPECT_TRUE(db->Get({}, "key", &value).IsNotFound());

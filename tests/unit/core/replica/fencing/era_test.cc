@@ -10,7 +10,7 @@ namespace {
 using EraVerdict = Era::Verdict;
 constexpr Hash kRestored{{1}};
 constexpr Hash kRestoredAgain{{2}};
-constexpr Micros kListened = Era::kListenFor;
+constexpr Micros kListened = Era::kStartupWait;
 
 Inbound BeatOfEra(const Hash& era, Slot tip, bool satisfied) {
   paxos::Heartbeat beat;
@@ -28,33 +28,34 @@ TEST(Era, ANodeHeedsOnlyItsOwn) {
   for (const bool is_empty : {false, true}) {
     Era era(kRestored, 0);
     const auto judge = [&](const Inbound& inbound) {
-      return era.Judge(inbound, is_empty, true, kListened);
+      return era.Check(inbound, is_empty, true, kListened);
     };
-    EXPECT_EQ(judge(BlocksOfEra(kRestored)), EraVerdict::kHeed);
-    EXPECT_EQ(judge(BlocksOfEra(kRestoredAgain)), EraVerdict::kOther);
+    EXPECT_EQ(judge(BlocksOfEra(kRestored)), EraVerdict::kAccept);
+    EXPECT_EQ(judge(BlocksOfEra(kRestoredAgain)), EraVerdict::kOtherEra);
     EXPECT_EQ(judge(BlocksOfEra({})), EraVerdict::kIgnore);
-    EXPECT_EQ(judge(BeatOfEra({}, 9, true)), EraVerdict::kOther);
+    EXPECT_EQ(judge(BeatOfEra({}, 9, true)), EraVerdict::kOtherEra);
     EXPECT_EQ(judge(BeatOfEra({}, 0, false)), EraVerdict::kIgnore);
     EXPECT_EQ(era.hash(), kRestored);
   }
-  EXPECT_EQ(Era({}, 0).Judge(BeatOfEra(kRestored, 9, true), false, true, 0), EraVerdict::kOther);
+  EXPECT_EQ(Era({}, 0).Check(BeatOfEra(kRestored, 9, true), false, true, 0), EraVerdict::kOtherEra);
 }
 
 TEST(Era, AnEmptyNodeTakesThatOfAPeerWithALeaderAtOnce) {
   Era era({}, 0);
-  EXPECT_EQ(era.Judge(BlocksOfEra({}), true, false, 0), EraVerdict::kIgnore);
-  EXPECT_EQ(era.Judge(BlocksOfEra({}), true, true, 0), EraVerdict::kHeed);
-  EXPECT_EQ(era.Judge(BeatOfEra(kRestored, 9, false), true, false, 0), EraVerdict::kIgnore);
-  EXPECT_EQ(era.Judge(BeatOfEra(kRestoredAgain, 9, true), true, false, 0), EraVerdict::kTaken);
+  EXPECT_EQ(era.Check(BlocksOfEra({}), true, false, 0), EraVerdict::kIgnore);
+  EXPECT_EQ(era.Check(BlocksOfEra({}), true, true, 0), EraVerdict::kAccept);
+  EXPECT_EQ(era.Check(BeatOfEra(kRestored, 9, false), true, false, 0), EraVerdict::kIgnore);
+  EXPECT_EQ(era.Check(BeatOfEra(kRestoredAgain, 9, true), true, false, 0), EraVerdict::kAdopted);
   EXPECT_EQ(era.hash(), kRestoredAgain);
 }
 
 TEST(Era, WithoutALeaderAnEmptyNodeWaitsAndThenPrefersARestoredPeer) {
   Era era({}, 0);
-  EXPECT_EQ(era.Judge(BlocksOfEra({}), true, false, kListened), EraVerdict::kHeed);
-  EXPECT_EQ(era.Judge(BeatOfEra(kRestored, 9, false), true, false, 0), EraVerdict::kIgnore);
-  EXPECT_EQ(era.Judge(BlocksOfEra({}), true, false, kListened), EraVerdict::kIgnore);
-  EXPECT_EQ(era.Judge(BeatOfEra(kRestored, 9, false), true, false, kListened), EraVerdict::kTaken);
+  EXPECT_EQ(era.Check(BlocksOfEra({}), true, false, kListened), EraVerdict::kAccept);
+  EXPECT_EQ(era.Check(BeatOfEra(kRestored, 9, false), true, false, 0), EraVerdict::kIgnore);
+  EXPECT_EQ(era.Check(BlocksOfEra({}), true, false, kListened), EraVerdict::kIgnore);
+  EXPECT_EQ(era.Check(BeatOfEra(kRestored, 9, false), true, false, kListened),
+            EraVerdict::kAdopted);
 }
 
 TEST(Era, AReplicaHasItRecordedOnceAndThenRefusesTheOldOne) {

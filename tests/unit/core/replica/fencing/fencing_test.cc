@@ -17,10 +17,10 @@ class MemoryTest : public testing::Test {
     node_.Pass(20'000);
     node_.Forget();
   }
-  void HearWith(NodeId from, const Seen& seen, Message message) {
+  void HearWith(NodeId from, const SeenStamp& seen, Message message) {
     node_->Step({from, paxos::LifeOf(from), std::move(message), {}, seen});
   }
-  static Seen Against(std::uint64_t life) { return {paxos::LifeOf(1), life, 99, 5}; }
+  static SeenStamp Against(std::uint64_t life) { return {paxos::LifeOf(1), life, 99, 5}; }
   static paxos::Prepare PrepareOf(std::uint64_t round, NodeId from) {
     return {paxos::BallotOf(round, from), 1, {}, 1};
   }
@@ -113,9 +113,9 @@ TEST_F(MemoryTest, WhoAsksIsToldWhatIsRememberedAgainstHisLife) {
   node_.Turns();
   const auto told = node_.Said<TellMemory>(2);
   ASSERT_EQ(told.size(), 3U);
-  EXPECT_EQ(told[1].seen, Seen{});
+  EXPECT_EQ(told[1].seen, SeenStamp{});
   EXPECT_EQ(told[2].number, 2U);
-  EXPECT_EQ(told[2].seen, (Seen{paxos::LifeOf(2), 6, 5, 100}));
+  EXPECT_EQ(told[2].seen, (SeenStamp{paxos::LifeOf(2), 6, 5, 100}));
 }
 
 // After `cairn recover`, or after a readmission: the old incarnation's log may be a different one.
@@ -141,9 +141,9 @@ TEST(ReplacedTest, AnIncarnationThatTheChainHasReplacedIsNoSourceNoLinkAndNoVoic
   EXPECT_EQ(node->Report().goal, 2U);
   EXPECT_TRUE(node.Said<paxos::Promise>(2).empty());
   EXPECT_TRUE(node.Said<paxos::Fetch>().empty());
-  const auto strangers = node->fencing().TakeStrangers();
+  const auto strangers = node->fencing().TakeRejections();
   ASSERT_EQ(strangers.size(), 1U);
-  EXPECT_EQ(strangers[0].kind, Stranger::Kind::kReplaced);
+  EXPECT_EQ(strangers[0].kind, RejectedSender::Kind::kReplaced);
   EXPECT_EQ(strangers[0].node, 2U);
   // The node still hears an incarnation that waits for its readmission, or whose readmission it
   // does not know yet.

@@ -10,9 +10,9 @@ namespace {
 class LeaseClockTest : public ::testing::Test {
  protected:
   void End(api::LeaseId id) {
-    kv::Effects effects(&table_);
+    kv::EffectsRecorder effects(&table_);
     kv::KeyBudget whole;
-    leases_.End(id, &store_, &effects, &whole);
+    leases_.Revoke(id, &store_, &effects, &whole);
   }
   LeaseClockTest() {
     leases_.Grant({1, 2}, 5);
@@ -20,7 +20,7 @@ class LeaseClockTest : public ::testing::Test {
   }
   std::vector<api::LeaseId> Overdue(Micros now) {
     std::vector<api::LeaseId> ids;
-    for (const api::LeaseEnd& end : clock_.Look(leases_, now, 9)) {
+    for (const api::LeaseRevoke& end : clock_.CollectExpired(leases_, now, 9)) {
       ids.push_back(end.id);
     }
     return ids;
@@ -38,7 +38,7 @@ TEST_F(LeaseClockTest, ANewLeaderGivesEveryLeaseItsFullTime) {
   EXPECT_EQ(Overdue(100 * kSecond), Ids{});
   EXPECT_EQ(Overdue(102 * kSecond - 1), Ids{});
   EXPECT_EQ(Overdue(102 * kSecond), Ids{1});
-  clock_.Forget();
+  clock_.Clear();
   EXPECT_EQ(Overdue(200 * kSecond), Ids{});
   EXPECT_EQ(Overdue(201 * kSecond), Ids{});
 }
@@ -86,7 +86,7 @@ TEST_F(LeaseClockTest, AnIdThatIsGrantedAgainHasATimeOfItsOwn) {
   End(1);
   leases_.Grant({1, 60}, 8);
   EXPECT_EQ(Overdue(4 * kSecond), Ids{});
-  EXPECT_EQ(clock_.Answer({1, false}, leases_, 5 * kSecond).at(0).left, 59 * kSecond);
+  EXPECT_EQ(clock_.Answer({1, false}, leases_, 5 * kSecond).at(0).remaining, 59 * kSecond);
 }
 
 TEST_F(LeaseClockTest, ADeadlineThatMovesForwardIsNotMissed) {

@@ -25,7 +25,7 @@ class LeaseRightsTest : public testing::Test {
     Request request = PutOf(++client_, 1, "", value);
     request.op = op;
     request.author = author;
-    request.own_leases = author != kAdmin && api::NamesLease(request);
+    request.own_leases = author != kAdmin && api::RefersToLease(request);
     return request;
   }
   Request Put(const Author& author, const std::string& key, api::LeaseId lease = kLease) {
@@ -50,13 +50,13 @@ class LeaseRightsTest : public testing::Test {
   /// Why a request of the batch is refused; empty if none is.
   std::string Refusal(std::vector<Request> batch) {
     const std::size_t size = batch.size();
-    const auto refused = rights_.Sift(&batch, node_->acceptor().log(), node_.machine());
+    const auto refused = rights_.RemoveDenied(&batch, node_->acceptor().log(), node_.machine());
     EXPECT_EQ(batch.size() + refused.size(), size);
     for (const auto& [request, why] : refused) {
       EXPECT_EQ(request.op, Op::kRevoke);
       EXPECT_EQ(why.code(), Code::kDenied);
     }
-    return refused.empty() ? "" : refused.front().why.message();
+    return refused.empty() ? "" : refused.front().status.message();
   }
 
   OneNode node_;

@@ -32,7 +32,7 @@ class Ager {
       beat.leading = beat.satisfied = led && !node->leader;
       node.Hear(3, beat);
       times.Tick(node->leader.has_value());
-      (void)times.Look(0);
+      (void)times.CollectExpired(0);
     }
   }
   void Lead(std::uint64_t round = 9) {
@@ -52,16 +52,16 @@ class Ager {
                       BallotOf(covers, 3),
                       BallotOf(vouched, 3),
                       {{{1, kGranted, age}}}});
-    times.Run();
+    times.MakeProgress();
   }
   /// What it tells the leader of the ballot that it follows.
   TellAges Tells() {
     times.OnAskAges(3, {BallotOf(5, 3), 1, 0});
-    times.Run();
+    times.MakeProgress();
     return node.TakeSaid<TellAges>(3).at(0);
   }
   Micros Age() { return Tells().page.ages.at(0).age; }
-  Micros Left(api::LeaseId id = 1) { return times.Answer({id, false}).at(0).left; }
+  Micros Left(api::LeaseId id = 1) { return times.Answer({id, false}).at(0).remaining; }
 
   OneCore node;
   LeaseTimes times;
@@ -73,7 +73,7 @@ class Ager {
   static std::vector<BlockPtr> ChainOf(api::LeaseId leases, ClusterVersion version) {
     std::vector<Request> requests;
     if (version > kFirstVersion) {
-      requests.push_back(VersionRequest(version));
+      requests.push_back(MakeVersionRequest(version));
     }
     std::vector<BlockPtr> chain = paxos::Chain(1);
     for (api::LeaseId id = 1; id <= leases; ++id) {
@@ -119,9 +119,9 @@ TEST(AgesTest, AFollowerForgetsItsAgesWhenAVoterGoes) {
   };
   follower.Pass(10'000);
   follower.Answer(3, 20 * kSecond);
-  learn({VersionRequest(kFourthVersion), MembersRequest({0, paxos::VotersAs({1, 2, 3})})});
+  learn({MakeVersionRequest(kFourthVersion), MakeMembersRequest({0, paxos::VotersAs({1, 2, 3})})});
   EXPECT_EQ(follower.Age(), 20 * kSecond);
-  learn({MembersRequest({3, paxos::VotersAs({1, 3})})});
+  learn({MakeMembersRequest({3, paxos::VotersAs({1, 3})})});
   EXPECT_EQ(follower.Tells().covers, Ballot{});
   follower.Pass(10'000);
   EXPECT_EQ(follower.Age(), 0U);
@@ -175,10 +175,10 @@ TEST(AgesTest, ANodeAnswersANewLeaderOnlyWhenItHasAcceptedItsLog) {
   (void)follower.node->acceptor.OnPrepare(
       {ballot, kGranted, BallotOf(5, 3), kGranted, log.tip_hash()});
   follower.times.OnAskAges(2, {ballot, 1, 0});
-  follower.times.Run();
+  follower.times.MakeProgress();
   EXPECT_TRUE(follower.node.TakeSaid<TellAges>(2).empty());
   (void)follower.node->acceptor.OnAcceptSync({ballot, kGranted, kGranted, log.tip_hash(), {}});
-  follower.times.Run();
+  follower.times.MakeProgress();
   EXPECT_EQ(follower.node.TakeSaid<TellAges>(2).size(), 1U);
 }
 
@@ -188,9 +188,9 @@ TEST(AgesTest, ALeaderAnswersAnEarlyQuestionAsSoonAsItServes) {
   leader.times.OnAskAges(2, {BallotOf(9), 41, 0});
   leader.times.OnAskAges(2, {BallotOf(9), 42, 0});
   leader.Answer(3, 20 * kSecond);
-  ASSERT_FALSE(leader.times.Serves());
+  ASSERT_FALSE(leader.times.IsServing());
   leader.Pass(kSecond);
-  ASSERT_TRUE(leader.times.Serves());
+  ASSERT_TRUE(leader.times.IsServing());
   const std::vector<TellAges> told = leader.node.TakeSaid<TellAges>(2);
   ASSERT_EQ(told.size(), 1U);
   EXPECT_EQ(told[0].number, 42U);
@@ -205,9 +205,9 @@ TEST(AgesTest, ANewLeaderTakesTheGreatestAgeThatAQuorumReaches) {
   Ager leader;
   leader.Lead();
   leader.Answer(2, 30 * kSecond);
-  EXPECT_FALSE(leader.times.Serves()) << "node 3 may know more than this one";
+  EXPECT_FALSE(leader.times.IsServing()) << "node 3 may know more than this one";
   leader.Answer(3, 20 * kSecond);
-  ASSERT_TRUE(leader.times.Serves());
+  ASSERT_TRUE(leader.times.IsServing());
   EXPECT_EQ(leader.Left(), 80 * kSecond);
 }
 
@@ -217,7 +217,7 @@ TEST(AgesTest, ANewLeaderWaitsForANodeWhoseLastHeartbeatDoesNotNameIt) {
   leader.node->election.OnHeartbeat(3, LifeOf(3), leader.beat, leader.node->now);
   ASSERT_FALSE(leader.node->election.Linked(3, leader.node->now));
   leader.Answer(2, 30 * kSecond);
-  EXPECT_FALSE(leader.times.Serves());
+  EXPECT_FALSE(leader.times.IsServing());
 }
 
 TEST(AgesTest, ANodeThatMayHaveForgottenAKeepAliveHoldsTheLeaseBack) {
@@ -225,7 +225,7 @@ TEST(AgesTest, ANodeThatMayHaveForgottenAKeepAliveHoldsTheLeaseBack) {
   leader.Lead();
   leader.Answer(2, 30 * kSecond, 5);
   leader.Pass(200'000);
-  ASSERT_TRUE(leader.times.Serves());
+  ASSERT_TRUE(leader.times.IsServing());
   EXPECT_GT(leader.Left(), 99 * kSecond);
 }
 
@@ -234,7 +234,7 @@ TEST(AgesTest, ANodeThatHasVouchedOnlyInOlderBallotsDoesNot) {
   leader.Lead();
   leader.Answer(2, 30 * kSecond, 6);
   leader.Pass(200'000);
-  ASSERT_TRUE(leader.times.Serves());
+  ASSERT_TRUE(leader.times.IsServing());
   EXPECT_LE(leader.Left(), 70 * kSecond);
 }
 
@@ -245,24 +245,24 @@ TEST(AgesTest, OnlyAdmittedIncarnationsAndTheSameGrantCount) {
   const TellAges told{ask.ballot, ask.number, {}, {}, {{{1, kGranted - 1, 30 * kSecond}}}};
   leader.times.OnTellAges(2, LifeOf(2) + 50, told);
   leader.Pass(kSecond);
-  EXPECT_FALSE(leader.times.Serves());
+  EXPECT_FALSE(leader.times.IsServing());
   leader.times.OnTellAges(2, LifeOf(2), told);
   leader.times.OnTellAges(3, LifeOf(3), told);
-  leader.times.Run();
+  leader.times.MakeProgress();
   EXPECT_EQ(leader.Left(), 100 * kSecond);
 }
 
 TEST(AgesTest, AgesComeInPagesThatEndWhereTheShortestAnswerEnds) {
-  constexpr api::LeaseId kLeases = kMostAges + 10;
+  constexpr api::LeaseId kLeases = kMaxAgesPerPage + 10;
   Ager leader(kLeases);
   leader.Lead();
   std::vector<api::LeaseId> asked;
-  while (!leader.times.Serves() && asked.size() < 5) {
+  while (!leader.times.IsServing() && asked.size() < 5) {
     for (const NodeId from : {2U, 3U}) {
       const AskAges ask = leader.node.TakeSaid<AskAges>(from).back();
       TellAges told{ask.ballot, ask.number, BallotOf(5, 3), BallotOf(5, 3)};
       api::LeaseId id = std::max<api::LeaseId>(ask.from, 1);
-      for (; id <= kLeases && told.page.ages.size() < kMostAges / (from - 1); ++id) {
+      for (; id <= kLeases && told.page.ages.size() < kMaxAgesPerPage / (from - 1); ++id) {
         told.page.ages.push_back({id, GrantOf(id), id});
       }
       told.page.next = id <= kLeases ? id : 0;
@@ -271,9 +271,9 @@ TEST(AgesTest, AgesComeInPagesThatEndWhereTheShortestAnswerEnds) {
         asked.push_back(ask.from);
       }
     }
-    leader.times.Run();
+    leader.times.MakeProgress();
   }
-  EXPECT_EQ(asked, (std::vector<api::LeaseId>{0, kMostAges / 2 + 1, kMostAges + 1}));
+  EXPECT_EQ(asked, (std::vector<api::LeaseId>{0, kMaxAgesPerPage / 2 + 1, kMaxAgesPerPage + 1}));
   for (api::LeaseId id = 1; id <= kLeases; ++id) {
     ASSERT_EQ(leader.Left(id), 100 * kSecond - id);
   }

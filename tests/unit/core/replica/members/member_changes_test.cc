@@ -80,16 +80,16 @@ TEST_F(MemberChangesTest, ANewNodeVotesOnlyWhenItHasAllDecidedBlocks) {
   node().Pass(100'000);
   EXPECT_EQ(node().Tip(), 2U);
   Accept({4});
-  EXPECT_TRUE(proposed().Votes(4, LifeOf(4)));
+  EXPECT_TRUE(proposed().IsVoter(4, LifeOf(4)));
   Accept({4});
   EXPECT_FALSE(table().HasVoter(4)) << "its own vote does not admit it";
   Accept({2});
-  EXPECT_TRUE(table().open);
+  EXPECT_TRUE(table().change_pending);
   EXPECT_EQ(node().Tip(), 4U);
   Accept({2});
-  EXPECT_TRUE(table().open) << "three of four close the change";
+  EXPECT_TRUE(table().change_pending) << "three of four close the change";
   Accept({4});
-  EXPECT_FALSE(table().open);
+  EXPECT_FALSE(table().change_pending);
   EXPECT_EQ(node()->Report().voters, 4U);
   Ask({.kind = Kind::kAdd, .node = 4, .slot = 4, .address = paxos::EntryAs(4).address});
   node().Hear(3, paxos::ProbeAck{ballot_, node().Said<paxos::Probe>(2).back().number});
@@ -165,7 +165,7 @@ TEST_F(MemberChangesTest, WritesWaitAMomentForANodeThatIsJustBehind) {
 TEST_F(MemberChangesTest, WritesAlsoWaitForANodeThatStillFetchesTheLastBlocks) {
   std::vector<Member> all = paxos::VotersAs({1, 2, 3});
   all.push_back(paxos::EntryAs(4, MemberRole::kJoining));
-  all.back().admitted = 2;
+  all.back().added_slot = 2;
   const auto chain = paxos::Grow(paxos::Regroup(paxos::ChainWithTable(), all), 598);
   const auto holds_for = [&](Slot fetched) {
     Lead({.chain = chain, .decided = 600});
@@ -200,10 +200,10 @@ TEST_F(MemberChangesTest, ARemovalIsAnsweredWhenTheRestKnowsItAsDecided) {
   node().Forget();
   node().Pass(kSecond);
   EXPECT_TRUE(node().Said<paxos::Heartbeat>(3).empty());
-  const std::vector<Stranger> strangers = node()->fencing().TakeStrangers();
+  const std::vector<RejectedSender> strangers = node()->fencing().TakeRejections();
   ASSERT_EQ(strangers.size(), 1U);
-  EXPECT_EQ(strangers[0].kind, Stranger::Kind::kRemoved);
-  EXPECT_EQ(strangers[0].removed, 2U);
+  EXPECT_EQ(strangers[0].kind, RejectedSender::Kind::kRemoved);
+  EXPECT_EQ(strangers[0].removed_at, 2U);
   Ask(Kind::kRemove, 3);
   EXPECT_EQ(Answer().code, Code::kOk);
 }
@@ -212,7 +212,7 @@ TEST_F(MemberChangesTest, TheNextLeaderClosesAnOpenChange) {
   Lead({.chain = paxos::Regroup(paxos::ChainWithTable(), paxos::VotersAs({1, 2})), .decided = 2});
   EXPECT_EQ(node().Tip(), 3U);
   Accept({2});
-  EXPECT_FALSE(table().open);
+  EXPECT_FALSE(table().change_pending);
 }
 
 TEST_F(MemberChangesTest, ARemovalThatWouldStopTheClusterIsRefused) {
@@ -220,7 +220,7 @@ TEST_F(MemberChangesTest, ARemovalThatWouldStopTheClusterIsRefused) {
   EXPECT_EQ(Answer().refusal, Why::kNoSuchMember);
   node().lives[3] = 777;
   Ask(Kind::kRemove, 2);
-  EXPECT_EQ(Answer().refusal, Why::kReadmissionDue);
+  EXPECT_EQ(Answer().refusal, Why::kReadmissionPending);
   node().Lose(3);
   node().Pass(2 * kSecond);
   Ask(Kind::kRemove, 2);
@@ -277,7 +277,8 @@ TEST_F(MemberChangesTest, TheUpgradeBringsTheFirstTableFromTheLeadersFile) {
   Ask({.kind = Kind::kUpgrade, .version = kFourthVersion});
   Accept({2});
   EXPECT_EQ(Answer().slot, 2U);
-  EXPECT_EQ(node().machine().members(), (Members{.all = paxos::VotersAs({1, 2, 3}), .changed = 2}));
+  EXPECT_EQ(node().machine().members(),
+            (Members{.entries = paxos::VotersAs({1, 2, 3}), .changed_slot = 2}));
 }
 
 TEST_F(MemberChangesTest, AnUpgradeChecksAMemberThatIsBeingAdded) {

@@ -15,10 +15,10 @@ class MemberRefusalsTest : public ::testing::Test {
         .kind = api::ManageCall::Kind::kAdd, .node = node, .address = paxos::EntryAs(at).address};
   }
   [[nodiscard]] Why Refused(const api::ManageCall& call) const {
-    return RefuseToAdd(table_, call).value_or(api::Answer{}).refusal;
+    return ValidateAdd(table_, call).value_or(api::Answer{}).refusal;
   }
 
-  Members table_{.all = paxos::VotersAs({1, 2, 3}), .changed = 1};
+  Members table_{.entries = paxos::VotersAs({1, 2, 3}), .changed_slot = 1};
 };
 
 TEST_F(MemberRefusalsTest, IdsAddressesAndKeysAreUsedOnce) {
@@ -26,9 +26,9 @@ TEST_F(MemberRefusalsTest, IdsAddressesAndKeysAreUsedOnce) {
   EXPECT_EQ(Refused(Adding(3, 4)), Why::kIdInUse);
   EXPECT_EQ(Refused(Adding(3, 3)), Why::kIdInUse);
   EXPECT_EQ(Refused(Adding(4, 3)), Why::kAddressInUse);
-  EXPECT_EQ(Refused(Adding(10, 4)), Why::kTooMany);
+  EXPECT_EQ(Refused(Adding(10, 4)), Why::kTooManyMembers);
   api::ManageCall call = Adding(4, 4);
-  for (Member& member : table_.all) {
+  for (Member& member : table_.entries) {
     member.address.key[0] = static_cast<std::uint8_t>(member.id);
   }
   EXPECT_EQ(Refused(call), Why::kBadAddress);
@@ -55,7 +55,7 @@ TEST_F(MemberRefusalsTest, AnAddressCanBeDialed) {
 }
 
 TEST_F(MemberRefusalsTest, ACallThatIsSentTwiceFindsItsOwnEntry) {
-  table_.all[2].admitted = 7;
+  table_.entries[2].added_slot = 7;
   api::ManageCall call = Adding(3, 3);
   call.slot = 6;
   EXPECT_EQ(Refused(call), Why::kNone);
@@ -65,8 +65,8 @@ TEST_F(MemberRefusalsTest, ACallThatIsSentTwiceFindsItsOwnEntry) {
   call.learner = true;
   EXPECT_EQ(Refused(call), Why::kIdInUse);
   call.learner = false;
-  table_.former = {{table_.all[2], 9, true}};
-  table_.all.pop_back();
+  table_.former = {{table_.entries[2], 9, true}};
+  table_.entries.pop_back();
   EXPECT_EQ(Refused(call), Why::kNoSuchMember) << "a late call brings no removed node back";
   call.slot = 9;
   EXPECT_EQ(Refused(call), Why::kNone);

@@ -10,7 +10,7 @@ namespace {
 
 class ChangeScanTest : public ::testing::Test {
  protected:
-  void SetUp() override { Append({VersionRequest(kSecondVersion)}); }
+  void SetUp() override { Append({MakeVersionRequest(kSecondVersion)}); }
   void Append(std::vector<Request> requests) {
     blocks_.push_back(
         chain::Seal(blocks_.size(), blocks_.back()->hash, blocks_.size(), std::move(requests)));
@@ -88,7 +88,7 @@ TEST_F(ChangeScanTest, OnlyBlocksThatChangedAKeyAreReadAndCounted) {
 TEST_F(ChangeScanTest, ASpanCrossesARestoreButNotTheBase) {
   EXPECT_EQ(Scan(1, 1), "|");
   Append({Put("b")});
-  Append({SkipRequest(100)});
+  Append({MakeSkipRequest(100)});
   Append({Put("c")});
   EXPECT_EQ(Scan(1, 101), "+b2+c101|");
   EXPECT_EQ(Scan(50, 100), "|");

@@ -20,29 +20,30 @@ class HeadsOfMembersTest : public ::testing::Test {
 
   /// The voters were the nodes up to `before`, and are those up to `after`. `keyless` tells no key.
   void Begin(NodeId before, NodeId after, NodeId keyless = 0) {
-    BeginWithTable(before, VotersOf(paxos::Roster(after)).all, keyless);
+    BeginWithTable(before, MembersFromIncarnations(paxos::Roster(after)).entries, keyless);
   }
   void BeginWithTable(NodeId before, const std::vector<Member>& after, NodeId keyless = 0) {
     Signers signers;
     for (NodeId id = 1; id <= before; ++id) {
-      signers[id] = {LifeOf(id), chain::PublicHalf(SecretOf(id))};
+      signers[id] = {LifeOf(id), chain::DerivePublicKey(SecretOf(id))};
     }
     std::vector<BlockPtr> blocks{paxos::Genesis()};
     const auto append = [&blocks](std::vector<Request> requests) {
       blocks.push_back(chain::Seal(blocks.size(), blocks.back()->hash, 1000, std::move(requests)));
     };
-    append({MakeFormRequest(paxos::Roster(before)), VersionRequest(kFourthVersion),
-            MembersRequest({0, VotersOf(paxos::Roster(before)).all})});
+    append({MakeFormRequest(paxos::Roster(before)), MakeVersionRequest(kFourthVersion),
+            MakeMembersRequest({0, MembersFromIncarnations(paxos::Roster(before)).entries})});
     append({MakeIdentifyRequest(0, signers)});
-    append({MembersRequest({1, after})});
+    append({MakeMembersRequest({1, after})});
     node_ = std::make_unique<OneNode>(OneNode::Made{
-        .chain = blocks, .decided = 3, .nodes = 4, .key = chain::PublicHalf(SecretOf(1))});
-    heads().KnowSigners(ReadSigners(2, [&blocks](Slot slot) { return blocks.at(slot); }));
+        .chain = blocks, .decided = 3, .nodes = 4, .key = chain::DerivePublicKey(SecretOf(1))});
+    heads().SetSigners(ReadSigners(2, [&blocks](Slot slot) { return blocks.at(slot); }));
     for (NodeId id = 2; id <= 4; ++id) {
       node_->Peer(id).speaks = node_->Peer(id).version = kFourthVersion;
-      node_->Peer(id).signer_key = id == keyless ? SignerKey{} : chain::PublicHalf(SecretOf(id));
+      node_->Peer(id).signer_key =
+          id == keyless ? SignerKey{} : chain::DerivePublicKey(SecretOf(id));
     }
-    ASSERT_EQ(node_->machine().members().changed, 3U);
+    ASSERT_EQ(node_->machine().members().changed_slot, 3U);
     ballot_ = node_->Lead();
     Decide();
   }
@@ -60,7 +61,7 @@ class HeadsOfMembersTest : public ::testing::Test {
     for (const NodeId id : nodes) {
       const Cosigned cosigned{head.size, head.root, chain::Cosign(head, SecretOf(id), 100)};
       if (id == 1) {
-        (*node_)->heads().TakeSignature(cosigned, chain::LogLineOf(head, SecretOf(id)));
+        (*node_)->heads().OnOwnSignature(cosigned, chain::MakeLogSignatureLine(head, SecretOf(id)));
       } else {
         node_->Hear(id, cosigned);
       }
@@ -81,7 +82,7 @@ class HeadsOfMembersTest : public ::testing::Test {
   [[nodiscard]] bool SendsToRecovery() const {
     return (*node_)->ReportMembers().waits.find("`cairn key recover`") != std::string::npos;
   }
-  [[nodiscard]] bool IsDone() const { return !node_->machine().members().open; }
+  [[nodiscard]] bool IsDone() const { return !node_->machine().members().change_pending; }
 
   std::unique_ptr<OneNode> node_;
   Ballot ballot_;
@@ -90,55 +91,56 @@ class HeadsOfMembersTest : public ::testing::Test {
 
 TEST_F(HeadsOfMembersTest, ARemovalIsDoneWhenAQuorumStoresAHeadThatTheOldListSigned) {
   Begin(4, 3);
-  ASSERT_EQ(node_->machine().signers().last, 4U);
+  ASSERT_EQ(node_->machine().signers().last_slot, 4U);
   EXPECT_TRUE(HaveSameNodes(node_->machine().signers().signers, paxos::Roster(3)));
   Sign({1, 2});
-  EXPECT_TRUE(heads().kept().empty()) << "two are no majority of the four before";
-  EXPECT_TRUE(heads().Awaited().starts_with("nodes 3 and 4 to sign")) << heads().Awaited();
+  EXPECT_TRUE(heads().kept_heads().empty()) << "two are no majority of the four before";
+  EXPECT_TRUE(heads().DescribeWait().starts_with("nodes 3 and 4 to sign"))
+      << heads().DescribeWait();
   Sign({4});
-  ASSERT_EQ(heads().kept().size(), 1U);
-  EXPECT_EQ(heads().stored(), 0U) << "the driver writes it at the end of the turn";
+  ASSERT_EQ(heads().kept_heads().size(), 1U);
+  EXPECT_EQ(heads().stored_size(), 0U) << "the driver writes it at the end of the turn";
   node_->Peer(4).kept = 5;
   Decide();
   EXPECT_EQ(node_->Said<paxos::Heartbeat>(2).back().kept, 5U);
   EXPECT_FALSE(IsDone()) << "the removed node is no part of the quorum";
   node_->Peer(2).kept = 5;
   Decide();
-  EXPECT_TRUE(IsDone()) << heads().Awaited();
+  EXPECT_TRUE(IsDone()) << heads().DescribeWait();
 }
 
 TEST_F(HeadsOfMembersTest, AHeadThatCouldNotBeWrittenDoesNotCount) {
   Begin(4, 3);
-  heads().SetUnstored(true);
+  heads().SetStorePending(true);
   Sign({1, 2, 3});
   node_->Peer(2).kept = 5;
   Decide();
   EXPECT_FALSE(heads().IsSettled());
-  heads().SetUnstored(false);
+  heads().SetStorePending(false);
   Decide();
-  EXPECT_TRUE(IsDone()) << heads().Awaited();
+  EXPECT_TRUE(IsDone()) << heads().DescribeWait();
 }
 
 TEST_F(HeadsOfMembersTest, TheBlockThatGivesAVoteNamesTheKeyToo) {
-  std::vector<Member> table = VotersOf(paxos::Roster(3)).all;
+  std::vector<Member> table = MembersFromIncarnations(paxos::Roster(3)).entries;
   table.push_back(paxos::EntryAs(4, MemberRole::kJoining));
   BeginWithTable(3, table);
-  ASSERT_EQ(node_->machine().members().voters_changed, 4U);
-  ASSERT_EQ(node_->machine().signers().last, 4U);
-  EXPECT_EQ(node_->machine().signers().signers.at(4).key, chain::PublicHalf(SecretOf(4)));
+  ASSERT_EQ(node_->machine().members().voters_changed_slot, 4U);
+  ASSERT_EQ(node_->machine().signers().last_slot, 4U);
+  EXPECT_EQ(node_->machine().signers().signers.at(4).key, chain::DerivePublicKey(SecretOf(4)));
   node_->Lose(4);
   Sign({1, 2, 3});
   EXPECT_FALSE(IsDone());
   node_->Peer(2).kept = node_->Peer(3).kept = 5;
   Decide();
-  EXPECT_TRUE(IsDone()) << heads().Awaited();
+  EXPECT_TRUE(IsDone()) << heads().DescribeWait();
 }
 
 TEST_F(HeadsOfMembersTest, AVoterWhoseKeyIsNotKnownIsNamedLater) {
   Begin(3, 4, 4);
-  EXPECT_TRUE(IsDone()) << heads().Awaited();
-  EXPECT_EQ(node_->machine().signers().last, 2U);
-  node_->Peer(4).signer_key = chain::PublicHalf(SecretOf(4));
+  EXPECT_TRUE(IsDone()) << heads().DescribeWait();
+  EXPECT_EQ(node_->machine().signers().last_slot, 2U);
+  node_->Peer(4).signer_key = chain::DerivePublicKey(SecretOf(4));
   Decide();
   EXPECT_TRUE(HaveSameNodes(node_->machine().signers().signers, paxos::Roster(4)));
 }
@@ -150,27 +152,28 @@ TEST_F(HeadsOfMembersTest, ARecoveryEndsAChangeWhoseOldSignersAreGone) {
   node_->Lose(4);
   node_->Pass(5'000'000);
   EXPECT_TRUE(SendsToRecovery());
-  ASSERT_EQ(heads().lost(), (api::LostProofs{{1, 2}, {}, {3, 4}}));
-  EXPECT_NE(api::Describe(*heads().lost()).find("nodes 3 and 4 are silent"), std::string::npos);
-  heads().WantRecovery();
+  ASSERT_EQ(heads().lost_proofs(), (api::LostProofs{{1, 2}, {}, {3, 4}}));
+  EXPECT_NE(api::Describe(*heads().lost_proofs()).find("nodes 3 and 4 are silent"),
+            std::string::npos);
+  heads().RequestRecovery();
   node_->Pass(20'000);
   Decide();
-  ASSERT_EQ(node_->machine().signers().last, 5U);
+  ASSERT_EQ(node_->machine().signers().last_slot, 5U);
   Sign({1, 2});
   node_->Peer(2).kept = 6;
   Decide();
-  EXPECT_EQ(heads().lost(), std::nullopt);
-  EXPECT_TRUE(IsDone()) << heads().Awaited();
+  EXPECT_EQ(heads().lost_proofs(), std::nullopt);
+  EXPECT_TRUE(IsDone()) << heads().DescribeWait();
 }
 
 TEST_F(HeadsOfMembersTest, AJoiningNodeGetsNoVoteWhileProofsAreLost) {
-  std::vector<Member> table = VotersOf(paxos::Roster(2)).all;
+  std::vector<Member> table = MembersFromIncarnations(paxos::Roster(2)).entries;
   table.push_back(paxos::EntryAs(3, MemberRole::kLearner));
   BeginWithTable(2, table);
-  node_->Peer(2).signer_key = chain::PublicHalf(SecretOf(20));
+  node_->Peer(2).signer_key = chain::DerivePublicKey(SecretOf(20));
   node_->Pass(5'000'000);
-  ASSERT_TRUE(heads().lost().has_value());
-  EXPECT_EQ(Ask(api::ManageCall::Kind::kPromote, 3), api::ChangeRefusal::kChangeOpen);
+  ASSERT_TRUE(heads().lost_proofs().has_value());
+  EXPECT_EQ(Ask(api::ManageCall::Kind::kPromote, 3), api::ChangeRefusal::kChangeInProgress);
   EXPECT_EQ(Ask(api::ManageCall::Kind::kAdd, 4), api::ChangeRefusal::kNone);
   Decide();
   node_->Hear(4, paxos::Accepted{ballot_, node_->Tip()});
@@ -182,8 +185,8 @@ TEST_F(HeadsOfMembersTest, AJoiningNodeGetsNoVoteWhileProofsAreLost) {
 TEST_F(HeadsOfMembersTest, AnOpenChangeAllowsOnlyUpdates) {
   using Kind = api::ManageCall::Kind;
   Begin(4, 3);
-  EXPECT_EQ(Ask(Kind::kAdd, 5), api::ChangeRefusal::kChangeOpen);
-  EXPECT_EQ(Ask(Kind::kRemove, 2), api::ChangeRefusal::kChangeOpen);
+  EXPECT_EQ(Ask(Kind::kAdd, 5), api::ChangeRefusal::kChangeInProgress);
+  EXPECT_EQ(Ask(Kind::kRemove, 2), api::ChangeRefusal::kChangeInProgress);
   EXPECT_EQ(node_->Tip(), 4U);
   EXPECT_EQ(Ask(Kind::kUpdate, 2), api::ChangeRefusal::kNone);
   Decide();

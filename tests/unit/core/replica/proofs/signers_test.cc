@@ -18,7 +18,7 @@ SignerKey KeyNumber(std::uint8_t number) {
 /// What the block at the slot says of signers.
 SignerList SaidAt(OneNode& node, Slot slot) {
   const BlockPtr block = node->acceptor().log().At(slot);
-  return block != nullptr && NamesSigners(block->requests.front())
+  return block != nullptr && IsIdentifyRequest(block->requests.front())
              ? DecodeSigners(block->requests.front().value).value()
              : SignerList{};
 }
@@ -59,7 +59,7 @@ TEST_F(SignersTest, ALaterListNamesTheKeysThatHaveChanged) {
   node_.Pass(20'000);
   AcceptAll(node_, ballot);
   EXPECT_EQ(SaidAt(node_, 3), (SignerList{2, {{2, {LifeOf(2), KeyNumber(21)}}}}));
-  EXPECT_EQ(node_.machine().signers().last, 3U);
+  EXPECT_EQ(node_.machine().signers().last_slot, 3U);
 }
 
 TEST_F(SignersTest, OneKeyIsNotNamedForTwoNodes) {

@@ -10,7 +10,7 @@ namespace cairn::replica {
 namespace {
 
 using Progress = StatementMaker::Progress;
-using ChangeKind = chain::StatedChange::Kind;
+using ChangeKind = chain::StatementChange::Kind;
 
 class StatementMakerTest : public ::testing::Test {
  protected:
@@ -31,9 +31,9 @@ class StatementMakerTest : public ::testing::Test {
   /// Runs the maker under the head of this size until it ends or waits.
   Result<chain::Statement> Make(Slot size, const chain::Question& question, const Hash& root = {}) {
     const StatementSources sources{
-        .root = [](Slot) { return Hash{}; },
-        .block = [this](Slot slot) { return Result<BlockPtr>(blocks_.at(slot)); },
-        .past = [](const api::RangeCall&) -> Result<api::RangePart> {
+        .history_root = [](Slot) { return Hash{}; },
+        .read_block = [this](Slot slot) { return Result<BlockPtr>(blocks_.at(slot)); },
+        .read_past = [](const api::RangeCall&) -> Result<api::RangePart> {
           return Status::Unavailable("the index lags");
         },
         .sign = nullptr};
@@ -42,10 +42,10 @@ class StatementMakerTest : public ::testing::Test {
     while (progress.ok() && progress.value() == Progress::kMore) {
       progress = maker.Step(machine_, sources);
     }
-    if (!progress.ok() || progress.value() == Progress::kWaits) {
-      return progress.ok() ? Status::Unavailable(maker.delay()) : progress.status();
+    if (!progress.ok() || progress.value() == Progress::kWaiting) {
+      return progress.ok() ? Status::Unavailable(maker.wait_reason()) : progress.status();
     }
-    return chain::DecodeStatement(maker.Take().body);
+    return chain::DecodeStatement(maker.TakeStatement().body);
   }
   static chain::Question Prefix(const std::string& prefix) {
     return {
@@ -64,7 +64,7 @@ TEST_F(StatementMakerTest, ACopyOfARequestChangedNoKey) {
   const chain::Statement first = Make(2, {.slot = 1, .index = 0}).value();
   EXPECT_EQ(first.revision, 2U);
   EXPECT_EQ(first.changes,
-            (std::vector<chain::StatedChange>{{ChangeKind::kPut, "a", chain::Sha256("v")}}));
+            (std::vector<chain::StatementChange>{{ChangeKind::kPut, "a", chain::Sha256("v")}}));
   EXPECT_EQ(Make(2, {.slot = 1, .index = 1}).value(), (chain::Statement{{.slot = 1, .index = 1}}));
 }
 
@@ -86,8 +86,9 @@ TEST_F(StatementMakerTest, ALargeDeleteIsStatedAsItsBoundsAndCount) {
   Append({DeleteRange("a", "b"), DeleteRange("b", "c")});
   const Slot slot = machine_.applied();
   EXPECT_EQ(Make(slot + 1, {.slot = slot, .index = 0})->changes.size(), kMaxListedDeletes);
-  EXPECT_EQ(Make(slot + 1, {.slot = slot, .index = 1})->changes,
-            (std::vector<chain::StatedChange>{{ChangeKind::kDeletes, "b1064", {}, "b1128", 65}}));
+  EXPECT_EQ(
+      Make(slot + 1, {.slot = slot, .index = 1})->changes,
+      (std::vector<chain::StatementChange>{{ChangeKind::kDeletes, "b1064", {}, "b1128", 65}}));
 }
 
 TEST_F(StatementMakerTest, APutBetweenTwoLargeDeletesStaysProvable) {
@@ -110,7 +111,7 @@ TEST_F(StatementMakerTest, OnlyARangeThatChangedAfterTheHeadNeedsTheIndex) {
   const chain::Statement unchanged = Make(2, Prefix("a")).value();
   EXPECT_EQ(unchanged.question.revision, 3U);
   EXPECT_EQ(unchanged.entries,
-            (std::vector<chain::StatedEntry>{{"a1", chain::Sha256("v"), 2, 2, 1, 0}}));
+            (std::vector<chain::StatementEntry>{{"a1", chain::Sha256("v"), 2, 2, 1, 0}}));
   EXPECT_EQ(Make(2, Prefix("b")).status().message(), "the index lags");
 }
 
@@ -119,10 +120,10 @@ TEST_F(StatementMakerTest, ALongRangeEndsAtANamedKey) {
     Append({Put(key, std::string(600'000, 'v'))});
   }
   chain::Question all = Prefix("");
-  EXPECT_EQ(Make(4, all)->next, "c");
+  EXPECT_EQ(Make(4, all)->next_key, "c");
   EXPECT_EQ(Make(4, all)->entries.size(), 2U);
   all.hash_only = true;
-  EXPECT_EQ(Make(4, all)->next, "");
+  EXPECT_EQ(Make(4, all)->next_key, "");
 }
 
 }  // namespace

@@ -16,10 +16,10 @@ class StatementsTest : public SigningLeader {
     head_ = {node_->heads().origin(), 3, Root(1)};
   }
   void Work() {
-    node_->statements().Work(
-        {.root = [](Slot) { return Root(1); },
-         .block = nullptr,
-         .past = nullptr,
+    node_->statements().RunJobs(
+        {.history_root = [](Slot) { return Root(1); },
+         .read_block = nullptr,
+         .read_past = nullptr,
          .sign = [](const std::string& text) { return chain::Sign(SeedOf(1), text); }},
         [] { return false; });
     node_.Turns();
@@ -38,7 +38,7 @@ class StatementsTest : public SigningLeader {
                                     chain::Sign(SeedOf(node), chain::TextToSign(head_, digest))});
   }
   Status VerdictOf(Statements::Id id) {
-    const auto result = node_->statements().Take(id);
+    const auto result = node_->statements().TakeResult(id);
     return result ? result->status() : Status::Other("open");
   }
 

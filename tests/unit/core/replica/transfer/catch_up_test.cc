@@ -18,7 +18,7 @@ class CatchUpTest : public testing::Test {
   std::map<NodeId, int> Ask(Slot decided, const Sources& sources, Micros now) {
     std::map<NodeId, int> asked;
     catch_up_.OnIdle(now);
-    for (const CatchUp::Question& question : catch_up_.Ask(decided, sources, now)) {
+    for (const CatchUp::FetchRequest& question : catch_up_.MakeRequests(decided, sources, now)) {
       ++asked[question.to];
       questions_.push_back(question);
     }
@@ -26,10 +26,10 @@ class CatchUpTest : public testing::Test {
   }
   /// The peer answers its questions, with up to `most` blocks each. Learning takes no time.
   void Answer(NodeId peer, Slot most = 1000, Micros now = 0) {
-    for (const CatchUp::Question& q : std::exchange(questions_, {})) {
+    for (const CatchUp::FetchRequest& q : std::exchange(questions_, {})) {
       if (q.to == peer) {
         const Slot last = std::min(q.fetch.last, q.fetch.from + most - 1);
-        EXPECT_TRUE(catch_up_.Take(peer, paxos::Part(chain_, q.fetch.from, last), now));
+        EXPECT_TRUE(catch_up_.OnBlocks(peer, paxos::Part(chain_, q.fetch.from, last), now));
       } else {
         questions_.push_back(q);
       }
@@ -37,7 +37,7 @@ class CatchUpTest : public testing::Test {
   }
   void LearnAll() {
     for (;;) {
-      const std::vector<BlockPtr> blocks = catch_up_.Next(decided_);
+      const std::vector<BlockPtr> blocks = catch_up_.TakeNext(decided_);
       if (blocks.empty()) {
         return;
       }
@@ -48,7 +48,7 @@ class CatchUpTest : public testing::Test {
 
   std::vector<BlockPtr> chain_ = paxos::Chain(100);
   CatchUp catch_up_{4, kPatience};
-  std::vector<CatchUp::Question> questions_;
+  std::vector<CatchUp::FetchRequest> questions_;
   Slot decided_ = 1;
 };
 
@@ -189,8 +189,8 @@ TEST_F(CatchUpTest, EarlyProgressDoesNotExcuseFallingBehindLater) {
 }
 
 TEST_F(CatchUpTest, UnaskedBlocksAreNotKept) {
-  EXPECT_FALSE(catch_up_.Take(3, paxos::Part(chain_, 40, 50), 0));
-  EXPECT_FALSE(catch_up_.Take(3, {}, 0));
+  EXPECT_FALSE(catch_up_.OnBlocks(3, paxos::Part(chain_, 40, 50), 0));
+  EXPECT_FALSE(catch_up_.OnBlocks(3, {}, 0));
   EXPECT_FALSE(catch_up_.busy());
 }
 

@@ -24,11 +24,11 @@ class FileFetchTest : public testing::Test {
   void Run(FileFetch& fetch, const ServedFile& file, int rounds = 400) {
     for (; rounds > 0 && !fetch.complete(); --rounds) {
       now_ += 10'000;
-      for (const Outbound& question : fetch.Ask(peers_, kPatience, now_)) {
+      for (const Outbound& question : fetch.MakeRequests(peers_, kPatience, now_)) {
         ++asked_[question.to];
         Part part = file.Answer(std::get<FetchPart>(question.message));
         if (spoil_(question.to, part)) {
-          fetch.Take(question.to, part, now_, &steps_);
+          fetch.OnPart(question.to, part, now_, &steps_);
         }
       }
     }
@@ -44,7 +44,7 @@ class FileFetchTest : public testing::Test {
         EXPECT_TRUE(step.bytes == file.BytesOf(step.part));
       }
     }
-    EXPECT_EQ(parts.size(), file.index->parts());
+    EXPECT_EQ(parts.size(), file.index->part_count());
     ASSERT_EQ(std::ranges::count(steps_, Kind::kFinish, &FileStep::kind), 1);
     EXPECT_EQ(steps_.back().kind, Kind::kFinish);
     EXPECT_EQ(steps_.back().index->bytes(), file.index->bytes());
@@ -70,7 +70,7 @@ TEST_F(FileFetchTest, AllPeersShareTheWork) {
 
 TEST_F(FileFetchTest, ALargeIndexComesInPieces) {
   const ServedFile file(*block_, 70, 8000);
-  ASSERT_GT(file.index->bytes().size(), 2 * kIndexPieceBytes);
+  ASSERT_GT(file.index->bytes().size(), 2 * kIndexChunkBytes);
   FileFetch fetch(file.base, now_);
   Run(fetch, file);
   ExpectWhole(file);
@@ -82,8 +82,8 @@ TEST_F(FileFetchTest, LittleIsAskedOfAPeerAtATime) {
   FileFetch fetch(file.base, now_);
   spoil_ = [](NodeId, Part& part) { return part.of_index; };
   Run(fetch, file, 20);
-  EXPECT_EQ(asked_[3], FileFetch::kBytesAPeer / file.index->LengthOf(0));
-  EXPECT_EQ(fetch.missing(), 40U);
+  EXPECT_EQ(asked_[3], FileFetch::kMaxBytesPerPeer / file.index->PartLength(0));
+  EXPECT_EQ(fetch.missing_parts(), 40U);
 }
 
 TEST_F(FileFetchTest, ASilentPeerIsPassedOver) {
@@ -184,7 +184,7 @@ TEST_F(FileFetchTest, AnswersThatComeAfterThePatienceStillCount) {
   for (int i = 0; i < 20 && !fetch.complete(); ++i) {
     Run(fetch, file, 100);
     for (const auto& [from, part] : std::exchange(late, {})) {
-      fetch.Take(from, part, now_, &steps_);
+      fetch.OnPart(from, part, now_, &steps_);
     }
   }
   ExpectWhole(file);
@@ -193,7 +193,7 @@ TEST_F(FileFetchTest, AnswersThatComeAfterThePatienceStillCount) {
 TEST_F(FileFetchTest, MendingFetchesOnlyTheDamagedParts) {
   const ServedFile file(*block_, 20);
   FileFetch fetch(file.base, file.index, std::vector<std::size_t>{7, 20}, now_);
-  fetch.Add(std::vector<std::size_t>{3, 7});
+  fetch.AddDamagedParts(std::vector<std::size_t>{3, 7});
   Run(fetch, file);
   ASSERT_EQ(steps_.size(), 2U);
   for (const FileStep& step : steps_) {

@@ -21,7 +21,7 @@ class PrunePlannerTest : public PruningStage {
     ASSERT_EQ(node().takes, std::vector<Slot>{2});
   }
   void FillAllDisks(bool with_reserves = true) {
-    node()->SetRoom(Room::kReserve);
+    node()->SetRoom(DiskSpace::kReserveOnly);
     for (const NodeId id : {2U, 3U}) {
       node().Peer(id).full = true;
       node().Peer(id).reserve = with_reserves;
@@ -46,7 +46,7 @@ TEST_F(PrunePlannerTest, APolicyIsSealedOnceAndAnsweredWhenItHolds) {
   Retain(kUntilCompacted);
   Retain(kUntilCompacted);
   EXPECT_TRUE(node().answers.empty());
-  EXPECT_EQ(Newest(), RetainRequest(kUntilCompacted, kAdmin));
+  EXPECT_EQ(Newest(), MakeRetainRequest(kUntilCompacted, kAdmin));
   Settle();
   EXPECT_EQ(node().Tip(), 2U);
   ASSERT_EQ(node().answers.size(), 2U);
@@ -82,7 +82,7 @@ TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   EXPECT_EQ(Waits(), "a majority to write the checkpoint of slot 2");
   Vote(2, kRight);
   node().Pass(50'000);
-  EXPECT_EQ(Newest(), PruneRequest({2, kRight, 1}));
+  EXPECT_EQ(Newest(), MakePruneRequest({2, kRight, 1}));
   Settle();
   EXPECT_EQ(node().Tip(), 3U);
   ASSERT_EQ(node().answers.size(), 2U);
@@ -99,7 +99,7 @@ TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
   Vote(2, kRight);
   Vote(3, kRight);
   node().Pass(50'000);
-  ASSERT_EQ(Newest(), PruneRequest({4, kRight, 1}));
+  ASSERT_EQ(Newest(), MakePruneRequest({4, kRight, 1}));
   Settle();
   EXPECT_TRUE(node().discards.empty());
   Order(5);
@@ -107,7 +107,7 @@ TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
   ASSERT_EQ(Newest().op, Op::kCheckpoint);
   node().Hear(2, paxos::Accepted{ballot_, node().Tip()});
   node().Turn();
-  ASSERT_EQ(Newest(), RetainRequest(kUntilCompacted, kAdmin));
+  ASSERT_EQ(Newest(), MakeRetainRequest(kUntilCompacted, kAdmin));
   EXPECT_EQ(node().discards, std::vector<Slot>{4});
 }
 
@@ -132,7 +132,7 @@ TEST_F(PrunePlannerTest, IfAllStatesDifferNothingIsPrunedOrTakenAgain) {
 }
 
 TEST_F(PrunePlannerTest, ALaterLeaderReplacesALostCheckpointAfterGrowingPauses) {
-  Append(CheckpointRequest({.ordered = true}));
+  Append(MakeCheckpointRequest({.forced = true}));
   Lead();
   std::vector<Micros> pauses;
   for (Slot slot = 2; slot < 4; ++slot) {
@@ -144,14 +144,14 @@ TEST_F(PrunePlannerTest, ALaterLeaderReplacesALostCheckpointAfterGrowingPauses) 
     }
     pauses.push_back(node().now() - since);
     ASSERT_EQ(node().Tip(), slot + 1);
-    EXPECT_EQ(Newest(), CheckpointRequest({.ordered = true}));
+    EXPECT_EQ(Newest(), MakeCheckpointRequest({.forced = true}));
     Settle();
   }
   EXPECT_GT(pauses[1], pauses[0] * 3 / 2);
 }
 
 TEST_F(PrunePlannerTest, CompactedWaitsForBytesAndThenForACompaction) {
-  Append(RetainRequest(kUntilCompacted));
+  Append(MakeRetainRequest(kUntilCompacted));
   Lead({.checkpoint_bytes = 5000});
   Submit(Op::kPut, "k", std::string(3000, 'v'));
   Settle();
@@ -175,9 +175,9 @@ TEST_F(PrunePlannerTest, CompactedWaitsForBytesAndThenForACompaction) {
 }
 
 TEST_F(PrunePlannerTest, AStoreThatHasShrunkGetsOneCheckpointForEachCompaction) {
-  Append(RetainRequest(kUntilCompacted));
-  Append(CheckpointRequest());
-  Append(PruneRequest({3, kRight, 1}));
+  Append(MakeRetainRequest(kUntilCompacted));
+  Append(MakeCheckpointRequest());
+  Append(MakePruneRequest({3, kRight, 1}));
   Append(PutOf(9, 1));
   Lead({.files = {{3, kRight, 100'000}}, .checkpoint_bytes = 5000});
   node()->transfer().SetLiveBytes(48'000);
@@ -195,14 +195,14 @@ TEST_F(PrunePlannerTest, AStoreThatHasShrunkGetsOneCheckpointForEachCompaction) 
 }
 
 TEST_F(PrunePlannerTest, BlocksOfAnEarlierLifeCount) {
-  Append(RetainRequest(kUntilCompacted));
+  Append(MakeRetainRequest(kUntilCompacted));
   Lead({.block_bytes = 5000, .checkpoint_bytes = 5000});
   Settle();
   EXPECT_EQ(retention().pending.slot, 3U);
 }
 
 TEST_F(PrunePlannerTest, APeriodIsWaitedOutAndAnIdleClusterComesToRest) {
-  Append(RetainRequest({RetentionPolicy::Kind::kPeriod, 3}));
+  Append(MakeRetainRequest({RetentionPolicy::Kind::kPeriod, 3}));
   Lead();
   Settle();
   ASSERT_EQ(retention().pending.slot, 3U);
@@ -221,7 +221,7 @@ TEST_F(PrunePlannerTest, APeriodIsWaitedOutAndAnIdleClusterComesToRest) {
 }
 
 TEST_F(PrunePlannerTest, AnAbsentVoterHasThePeriodToReturn) {
-  Append(RetainRequest({RetentionPolicy::Kind::kPeriod, 10}));
+  Append(MakeRetainRequest({RetentionPolicy::Kind::kPeriod, 10}));
   Lead();
   Settle();
   node()->transfer().OnCheckpointTaken({3, kRight, 100});
@@ -235,7 +235,7 @@ TEST_F(PrunePlannerTest, AnAbsentVoterHasThePeriodToReturn) {
 }
 
 TEST_F(PrunePlannerTest, FullDisksStillCompactAndPrune) {
-  Append(RetainRequest(kUntilCompacted));
+  Append(MakeRetainRequest(kUntilCompacted));
   Append(PutOf(9, 1));
   Lead();
   FillAllDisks();
@@ -268,7 +268,7 @@ TEST_F(PrunePlannerTest, WithoutReservesNothingIsSealed) {
 TEST_F(PrunePlannerTest, ALeaderWithoutAReserveMakesWayForNodesThatCanPrune) {
   Lead();
   FillAllDisks();
-  node()->SetRoom(Room::kNone);
+  node()->SetRoom(DiskSpace::kExhausted);
   node().Pass(kSecond);
   EXPECT_FALSE(node()->leading());
   EXPECT_TRUE(node().Said<paxos::Prepare>().empty());

@@ -89,9 +89,10 @@ class PruningStage : public ::testing::Test {
   std::string Waits() { return node()->Report().pruning_waits; }
 
   static constexpr Author kAdmin{{5}};
-  std::vector<BlockPtr> chain_ = {paxos::Genesis(), chain::Seal(1, paxos::Genesis()->hash, 1000,
-                                                                {MakeFormRequest(paxos::Roster(3)),
-                                                                 VersionRequest(kThirdVersion)})};
+  std::vector<BlockPtr> chain_ = {
+      paxos::Genesis(),
+      chain::Seal(1, paxos::Genesis()->hash, 1000,
+                  {MakeFormRequest(paxos::Roster(3)), MakeVersionRequest(kThirdVersion)})};
   std::optional<OneNode> node_;
   Ballot ballot_;
   Token token_ = 0;

@@ -12,9 +12,9 @@ class PruningTest : public PruningStage {
  protected:
   /// A checkpoint is taken and agreed. Returns its slot.
   Slot TakeAndAgree() {
-    const Slot slot = Decide(CheckpointRequest());
+    const Slot slot = Decide(MakeCheckpointRequest());
     node()->transfer().OnCheckpointTaken({slot, kRight, 100});
-    Decide(PruneRequest({slot, kRight, 1}));
+    Decide(MakePruneRequest({slot, kRight, 1}));
     return slot;
   }
   Slot Movable() { return node()->transfer().BaseToMove().value_or(Base{}).slot; }
@@ -41,7 +41,7 @@ class PruningTest : public PruningStage {
 
 TEST_F(PruningTest, ATurnEndsRightBehindACheckpoint) {
   Follow();
-  Append(CheckpointRequest());
+  Append(MakeCheckpointRequest());
   Append(PutOf(9, 1));
   node().Hear(2, paxos::AcceptSync{ballot_, 3, 3, chain_[3]->hash, paxos::Part(chain_, 2, 3)});
   node().Turn();
@@ -54,7 +54,7 @@ TEST_F(PruningTest, ATurnEndsRightBehindACheckpoint) {
 
 TEST_F(PruningTest, HeartbeatsNameADigestOnlyOnceTheFileIsDurable) {
   Follow();
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   paxos::Heartbeat beat = NextBeat();
   EXPECT_EQ(std::tuple(beat.checkpoint, beat.taking, beat.digest), std::tuple(2U, true, Hash{}));
   node()->transfer().OnCheckpointTaken({2, kRight, 100});
@@ -67,9 +67,9 @@ TEST_F(PruningTest, HeartbeatsNameADigestOnlyOnceTheFileIsDurable) {
 
 TEST_F(PruningTest, TheBaseMovesOnlyOnADurablyDecidedPrune) {
   Follow();
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   node()->transfer().OnCheckpointTaken({2, kRight, 100});
-  Append(PruneRequest({2, kRight, 1}));
+  Append(MakePruneRequest({2, kRight, 1}));
   node().Hear(2, paxos::Accept{ballot_, 2, chain_[3]});
   node().Pass(50'000);
   EXPECT_EQ(Movable(), 0U);
@@ -100,9 +100,9 @@ TEST_F(PruningTest, MembersAndBackupsHoldTheBaseBackForALimitedTime) {
   node().Pass(10'000);
   EXPECT_EQ(Movable(), 0U);
   EXPECT_EQ(Waits(), "a backup to end");
-  node()->SetRoom(Room::kReserve);
+  node()->SetRoom(DiskSpace::kReserveOnly);
   EXPECT_EQ(Movable(), 2U) << "a short disk does not wait";
-  node()->SetRoom(Room::kFree);
+  node()->SetRoom(DiskSpace::kAvailable);
   node().Pass(2 * kSecond);
   EXPECT_EQ(Movable(), 2U);
 }
@@ -150,10 +150,10 @@ TEST_F(PruningTest, TheTargetStaysAndFilesBetweenAreDiscarded) {
 
 TEST_F(PruningTest, AReplacedOrWithdrawnCheckpointIsGivenUp) {
   Follow();
-  Decide(CheckpointRequest());
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
+  Decide(MakeCheckpointRequest());
   node()->transfer().OnCheckpointTaken({3, kRight, 100});
-  Decide(RetainRequest({}));
+  Decide(MakeRetainRequest({}));
   node().Pass(10'000);
   EXPECT_EQ(node().takes, (std::vector<Slot>{2, 3}));
   EXPECT_EQ(node().discards, (std::vector<Slot>{2, 3}));
@@ -161,9 +161,9 @@ TEST_F(PruningTest, AReplacedOrWithdrawnCheckpointIsGivenUp) {
 
 TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
   Follow();
-  Decide(CheckpointRequest());
-  Decide(PruneRequest({2, kRight, 1}));
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
+  Decide(MakePruneRequest({2, kRight, 1}));
+  Decide(MakeCheckpointRequest());
   EXPECT_EQ(node().takes, std::vector<Slot>{2});
   EXPECT_TRUE(node().Said<FetchPart>().empty());
   EXPECT_EQ(Movable(), 0U);
@@ -174,10 +174,10 @@ TEST_F(PruningTest, ASlowNodeFinishesAnAgreedFileBeforeItBeginsAnother) {
 // Found by seed 34748.
 TEST_F(PruningTest, AnAgreedFileThatIsFinishedBeforeItsDiscardIsKept) {
   Follow();
-  const Slot slot = Decide(CheckpointRequest());
-  Decide(PruneRequest({slot, kRight, 1}));
-  Decide(CheckpointRequest());
-  const Slot skip = Append(SkipRequest(1000));
+  const Slot slot = Decide(MakeCheckpointRequest());
+  Decide(MakePruneRequest({slot, kRight, 1}));
+  Decide(MakeCheckpointRequest());
+  const Slot skip = Append(MakeSkipRequest(1000));
   node().Hear(2, paxos::Accept{ballot_, skip, chain_.back()});
   node().Turns();
   ASSERT_EQ(node().machine().applied(), skip);
@@ -191,8 +191,8 @@ TEST_F(PruningTest, AnAgreedFileThatIsFinishedBeforeItsDiscardIsKept) {
 TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
   Follow();
   TakeAndAgree();
-  const Slot slot = Decide(CheckpointRequest());
-  Decide(PruneRequest({slot, kRight, 1}));
+  const Slot slot = Decide(MakeCheckpointRequest());
+  Decide(MakePruneRequest({slot, kRight, 1}));
   EXPECT_TRUE(node().discards.empty());
   EXPECT_TRUE(node().Said<FetchPart>().empty());
   node()->transfer().OnCheckpointTaken({slot, kWrong, 100});
@@ -201,9 +201,9 @@ TEST_F(PruningTest, ANodeWithAnOlderTargetStillComparesItsState) {
 }
 
 TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
-  const Slot slot = Append(CheckpointRequest());
+  const Slot slot = Append(MakeCheckpointRequest());
   const ServedFile file(*chain_[slot], 3);
-  Append(PruneRequest({slot, file.base.digest, 1}));
+  Append(MakePruneRequest({slot, file.base.digest, 1}));
   Follow();
   EXPECT_EQ(Waits(), "this node to fetch the checkpoint of slot 2");
   Serve(file);
@@ -217,9 +217,9 @@ TEST_F(PruningTest, AMissingAgreedFileIsFetchedWithoutARestart) {
 }
 
 TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNotAskedFor) {
-  Append(CheckpointRequest());
-  Append(PruneRequest({2, kRight, 1}));
-  Append(SkipRequest(1000));
+  Append(MakeCheckpointRequest());
+  Append(MakePruneRequest({2, kRight, 1}));
+  Append(MakeSkipRequest(1000));
   Follow();
   node().Pass(kSecond);
   EXPECT_TRUE(node().Said<FetchPart>().empty());
@@ -227,9 +227,9 @@ TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNotAskedFor) {
 }
 
 TEST_F(PruningTest, AnAgreedFileFromBeforeARestoreIsNoBaseUnlessAPeerHasIt) {
-  Append(CheckpointRequest());
-  Append(PruneRequest({2, kRight, 1}));
-  Append(SkipRequest(1000));
+  Append(MakeCheckpointRequest());
+  Append(MakePruneRequest({2, kRight, 1}));
+  Append(MakeSkipRequest(1000));
   Follow({.files = {{2, kRight, 1}}});
   for (const NodeId id : {2U, 3U}) {
     node().Peer(id).tip = node().Peer(id).decided = 4;
@@ -245,7 +245,7 @@ TEST_F(PruningTest, ARestoreHoldsTheBaseBackBeforeTheNextTick) {
   Follow();
   const Slot slot = TakeAndAgree();
   ASSERT_EQ(Movable(), slot);
-  const Slot restore = Append(SkipRequest(1000));
+  const Slot restore = Append(MakeSkipRequest(1000));
   node().Hear(2, paxos::Accept{ballot_, restore, chain_.back()});
   node().Turns();
   ASSERT_EQ(node().machine().applied(), restore);
@@ -256,11 +256,11 @@ TEST_F(PruningTest, AWipedNodePrunesOnlyAfterAPeer) {
   Incarnations voters = paxos::Roster(3);
   ++voters[1];
   chain_[1] = chain::Seal(1, chain_[0]->hash, 1000,
-                          {MakeFormRequest(voters), VersionRequest(kThirdVersion)});
-  Append(CheckpointRequest());
-  Append(PruneRequest({2, kRight, 1}));
+                          {MakeFormRequest(voters), MakeVersionRequest(kThirdVersion)});
+  Append(MakeCheckpointRequest());
+  Append(MakePruneRequest({2, kRight, 1}));
   Start({.files = {{2, kRight, 1}}, .base_patience = kSecond});
-  node()->SetRoom(Room::kReserve);
+  node()->SetRoom(DiskSpace::kReserveOnly);
   node().Pass(2 * kSecond);
   EXPECT_EQ(Movable(), 0U);
   EXPECT_EQ(Waits(), "another node to prune to slot 2");
@@ -271,13 +271,13 @@ TEST_F(PruningTest, AWipedNodePrunesOnlyAfterAPeer) {
 }
 
 TEST_F(PruningTest, FilesOfAnEarlierLifeAreUsedOrDiscarded) {
-  Append(CheckpointRequest());
-  Append(CheckpointRequest());
-  Append(PruneRequest({3, kRight, 1}));
+  Append(MakeCheckpointRequest());
+  Append(MakeCheckpointRequest());
+  Append(MakePruneRequest({3, kRight, 1}));
   Start({.files = {{2, kWrong, 1}, {3, kRight, 1}, {5, kRight, 1}}});
   ballot_ = node().Follow(2);
   EXPECT_EQ(Movable(), 3U);
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   EXPECT_EQ(node().discards, std::vector<Slot>{2});
   EXPECT_TRUE(node().takes.empty());
   EXPECT_EQ(NextBeat().digest, kRight);
@@ -285,9 +285,9 @@ TEST_F(PruningTest, FilesOfAnEarlierLifeAreUsedOrDiscarded) {
 
 TEST_F(PruningTest, AnotherAgreedDigestEndsTheLife) {
   Follow();
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   node()->transfer().OnCheckpointTaken({2, kWrong, 100});
-  Decide(PruneRequest({2, kRight, 1}));
+  Decide(MakePruneRequest({2, kRight, 1}));
   EXPECT_EQ(node().differs(), 2U);
   EXPECT_EQ(Movable(), 0U);
   node().Forget();
@@ -299,7 +299,7 @@ TEST_F(PruningTest, AnotherAgreedDigestEndsTheLife) {
 
 TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
   Follow();
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   node()->transfer().OnCheckpointTaken({2, kWrong, 100});
   Vote(2, kRight);
   node().Pass(10'000);
@@ -311,10 +311,10 @@ TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
 
 TEST_F(PruningTest, AFullNodeFollowsItsPeersToTheirBase) {
   Follow();
-  Decide(CheckpointRequest());
+  Decide(MakeCheckpointRequest());
   node()->transfer().OnCheckpointTaken({2, kRight, 100});
-  node()->SetRoom(Room::kReserve);
-  Decide(PruneRequest({2, kRight, 1}));
+  node()->SetRoom(DiskSpace::kReserveOnly);
+  Decide(MakePruneRequest({2, kRight, 1}));
   ASSERT_EQ(node().Tip(), 2U);
   node().Peer(2).base = 2;
   node().Pass(10'000);

@@ -15,22 +15,22 @@ TEST(RepairTest, TakesTheBlocksOfAHoleByTheirHash) {
   const auto chain = paxos::Chain(20);
   Repair repair({HoleIn(chain, 5, 8)});
   EXPECT_EQ(repair.missing(), 4U);
-  EXPECT_EQ(repair.Next().first, 5U);
-  EXPECT_EQ(repair.Next().last, 8U);
-  EXPECT_EQ(repair.Take(paxos::Part(chain, 3, 12)), paxos::Part(chain, 5, 8));
-  EXPECT_TRUE(repair.whole());
+  EXPECT_EQ(repair.NextRange().first, 5U);
+  EXPECT_EQ(repair.NextRange().last, 8U);
+  EXPECT_EQ(repair.FillHoles(paxos::Part(chain, 3, 12)), paxos::Part(chain, 5, 8));
+  EXPECT_TRUE(repair.complete());
 }
 
 TEST(RepairTest, TakesNobodysWordForABlock) {
   const auto chain = paxos::Chain(20);
   const auto other = paxos::Grow(paxos::Part(chain, 0, 4), 10, "forged");
   Repair repair({HoleIn(chain, 5, 8)});
-  EXPECT_TRUE(repair.Take(paxos::Part(other, 5, 8)).empty());
-  EXPECT_TRUE(repair.Take({}).empty());
+  EXPECT_TRUE(repair.FillHoles(paxos::Part(other, 5, 8)).empty());
+  EXPECT_TRUE(repair.FillHoles({}).empty());
   // The right end on a wrong beginning.
   std::vector<BlockPtr> mixed = paxos::Part(other, 5, 7);
   mixed.push_back(chain[8]);
-  EXPECT_TRUE(repair.Take(mixed).empty());
+  EXPECT_TRUE(repair.FillHoles(mixed).empty());
   EXPECT_EQ(repair.missing(), 4U);
 }
 
@@ -38,18 +38,18 @@ TEST(RepairTest, TakesNobodysWordForABlock) {
 TEST(RepairTest, AHoleIsFilledFromAbove) {
   const auto chain = paxos::Chain(20);
   Repair repair({HoleIn(chain, 5, 9)});
-  EXPECT_TRUE(repair.Take(paxos::Part(chain, 5, 7)).empty());
-  EXPECT_EQ(repair.Next().first, 7U);  // as many blocks as the last answer had, up to the end
-  EXPECT_EQ(repair.Take(paxos::Part(chain, 7, 9)), paxos::Part(chain, 7, 9));
+  EXPECT_TRUE(repair.FillHoles(paxos::Part(chain, 5, 7)).empty());
+  EXPECT_EQ(repair.NextRange().first, 7U);  // as many blocks as the last answer had, up to the end
+  EXPECT_EQ(repair.FillHoles(paxos::Part(chain, 7, 9)), paxos::Part(chain, 7, 9));
   EXPECT_EQ(repair.holes(), (std::vector<Hole>{{5, 6, chain[6]->hash}}));
-  EXPECT_EQ(repair.Take(paxos::Part(chain, 5, 6)), paxos::Part(chain, 5, 6));
-  EXPECT_TRUE(repair.whole());
+  EXPECT_EQ(repair.FillHoles(paxos::Part(chain, 5, 6)), paxos::Part(chain, 5, 6));
+  EXPECT_TRUE(repair.complete());
 }
 
 TEST(RepairTest, OneAnswerMayFillSeveralHoles) {
   const auto chain = paxos::Chain(20);
   Repair repair({HoleIn(chain, 2, 3), HoleIn(chain, 6, 6), HoleIn(chain, 15, 15)});
-  EXPECT_EQ(repair.Take(paxos::Part(chain, 1, 10)).size(), 3U);
+  EXPECT_EQ(repair.FillHoles(paxos::Part(chain, 1, 10)).size(), 3U);
   EXPECT_EQ(repair.holes(), (std::vector<Hole>{HoleIn(chain, 15, 15)}));
 }
 
@@ -63,8 +63,8 @@ class RepairAtANodeTest : public testing::Test {
     const LedgerHead head{paxos::BallotOf(5), paxos::BallotOf(5), 8, 8};
     Options options = DefaultOptions(1, paxos::LifeOf(1), {1, 2, 3}, 1);
     options.floor = kFirstVersion;
-    replica_.emplace(options, Recovered{head, {chain_[8]}, {HoleIn(chain_, 3, 4)}, 10}, &machine_,
-                     now_);
+    replica_.emplace(options, RecoveredState{head, {chain_[8]}, {HoleIn(chain_, 3, 4)}, 10},
+                     &machine_, now_);
   }
   void Tick(Micros duration) {
     for (const Micros end = now_ + duration; now_ < end;) {
@@ -148,7 +148,7 @@ TEST_F(RepairAtANodeTest, AnAnswerByHashTeachesNothing) {
 TEST(RepairDeathTest, HolesAreInOrderAndOnlyTheyAreAskedFor) {
   EXPECT_DEATH(Repair({{5, 6, {}}, {2, 3, {}}}), "ascending and apart");
   EXPECT_DEATH(Repair({{3, 2, {}}}), "ascending and apart");
-  EXPECT_DEATH((void)Repair({}).Next(), "only what is lost");
+  EXPECT_DEATH((void)Repair({}).NextRange(), "only what is lost");
 }
 
 }  // namespace

@@ -26,13 +26,13 @@ struct ServedFile {
   }
 
   [[nodiscard]] std::string BytesOf(std::size_t part) const {
-    return bytes.substr(index->OffsetOf(part), index->LengthOf(part));
+    return bytes.substr(index->PartOffset(part), index->PartLength(part));
   }
   [[nodiscard]] Part Answer(const FetchPart& ask) const {
     if (ask.slot != base.slot || ask.digest != base.digest) {
       return {ask.slot, ask.of_index, ask.at};
     }
-    return ask.of_index ? PieceOfIndex(ask, index->bytes())
+    return ask.of_index ? MakeIndexChunk(ask, index->bytes())
                         : Part{ask.slot, false, ask.at, 0, BytesOf(ask.at)};
   }
 

@@ -31,7 +31,7 @@ class TransferRulesTest : public testing::Test {
   /// Adds the install of a base at this block to a write of the blocks 11 and 12.
   [[nodiscard]] std::optional<LedgerWrite> WriteFor(const BlockPtr& block,
                                                     const std::optional<Hash>& own) const {
-    return WriteOfInstall(
+    return MakeInstallWrite(
         {.head = head_, .blocks = paxos::Part(chain_, 11, 12), .repaired = {chain_[6]}}, {block},
         own);
   }
@@ -105,7 +105,7 @@ class StartupTransferTest : public TransferRulesTest {
                                                .head = head_,
                                                .holes = {{slot, slot, chain_[slot]->hash}},
                                                .base = {},
-                                               .needed = 3,
+                                               .replay_from = 3,
                                                .read_hash = read_hash},
                       now_);
   }
@@ -121,7 +121,7 @@ class StartupTransferTest : public TransferRulesTest {
     return {3, 30, beat, stamp};
   }
   static Inbound Accusing(Inbound inbound) {
-    inbound.seen = {.incarnation = 7, .accused = 1, .life = 9, .commits = 200};
+    inbound.seen = {.incarnation = 7, .suspect_run_id = 1, .run_id = 9, .commits = 200};
     return inbound;
   }
   /// Advances the clock, delivers the heartbeats before each tick, and returns the outcome.
@@ -173,7 +173,7 @@ class StartupTransferTest : public TransferRulesTest {
 TEST_F(StartupTransferTest, ItDoesNotGiveUpWhileABlockIsArriving) {
   Lose(kUndecided);
   for (int i = 0; i < 100; ++i) {
-    transfer_->NoteArriving(2, now_);
+    transfer_->OnMessageProgress(2, now_);
     ASSERT_FALSE(Pass(kSecond / 10, {Beat(true, true)}).has_value());
   }
   EXPECT_EQ(Pass(4 * kSecond, {Beat(true, true)}), Outcome::kGiveUp);
@@ -259,10 +259,10 @@ TEST_F(StartupTransferTest, ItReturnsToItsOwnBaseIfNoPeerSendsTheLaterOne) {
                                              .head = head_,
                                              .holes = {},
                                              .base = ServedFile(*chain_[5], 3).base,
-                                             .needed = std::nullopt,
+                                             .replay_from = std::nullopt,
                                              .read_hash = {}},
                     now_);
-  transfer_->NoteUnreadableBase(/*exists=*/false);
+  transfer_->OnUnreadableBase(/*exists=*/false);
   const auto fetched_slot = [this] { return transfer_->fetch().value().base().slot; };
   Offer(chain_[20]);
   for (int tick = 0; tick < 50 && fetched_slot() != 20; ++tick) {
@@ -288,7 +288,7 @@ TEST_F(StartupTransferTest, ItDoesNotRaiseItsDecidedSlotWhileItIsAccused) {
 TEST_F(StartupTransferTest, ABaseThatContradictsADecidedBlockIsOfAnotherChain) {
   Lose(kDecided);
   Offer(other_[10]);
-  EXPECT_EQ(Pass(10 * kSecond), Outcome::kOtherChain);
+  EXPECT_EQ(Pass(10 * kSecond), Outcome::kChainMismatch);
   EXPECT_TRUE(writes_.empty());
 }
 

@@ -1,0 +1,70 @@
+#pragma once
+// Fetches a range of numbered items in order: blocks, or chunks of a base. It reads from one node,
+// and fails over to the next if that node fails, lags or sends an invalid item.
+//
+// Several calls are in flight, so that node, network and client work in parallel. A call names a
+// range of items, but a reply is limited in bytes. The batch size is therefore estimated from the
+// size of recent items, and whatever a reply omits is requested again.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/call.h"
+#include "client/client.h"
+
+namespace cairn::cli {
+
+class ItemFetcher {
+ public:
+  /// Returns an error if `item` is not the item with that number. kUsage aborts the fetch.
+  using Validator = std::function<Status(std::uint64_t number, std::string_view item)>;
+
+  /// Fetches the items that `call` names, trying `nodes` in order; `nodes` must not be empty.
+  /// `client` is not owned, and `now` is its clock.
+  ItemFetcher(client::Client* client, std::function<Micros()> now, std::vector<NodeId> nodes,
+              const api::BackupCall& call, Validator validate);
+
+  /// Returns the next item, which stays valid until the next call. If no node delivers it within
+  /// the client's timeout, returns an error that lists each node's failure: kUnavailable, or
+  /// kIntegrity if a node sent an invalid item. Must not be called after the last item.
+  [[nodiscard]] Result<std::string_view> Next();
+  /// Returns the node that is currently used.
+  [[nodiscard]] NodeId node() const { return nodes_.at(node_index_ % nodes_.size()); }
+
+ private:
+  struct Batch {
+    Slot first = 0;
+    Slot last = 0;
+    std::optional<std::uint64_t> call = {};
+    std::string items = {};  // empty until the reply arrives
+  };
+  // An error from these four functions is a failure of the current node.
+  Status TakeItem();
+  Status AwaitBatch();
+  Status SendRequests();
+  Status OnReply(api::ClientReply reply);
+  /// Fails over to the next node, which will be asked for all remaining items.
+  void SwitchNode();
+  [[nodiscard]] Status CombinedError() const;
+
+  client::Client* client_;
+  std::function<Micros()> now_;
+  std::vector<NodeId> nodes_;
+  std::size_t node_index_ = 0;
+  api::BackupCall remaining_;  // the items that have not been returned yet
+  Validator validate_;
+  Slot batch_size_;            // items per call
+  std::deque<Batch> batches_;  // the ranges that follow `items_`
+  std::string items_;
+  std::string_view unread_;  // a suffix of `items_`
+  std::string_view item_;
+  std::map<NodeId, Status> errors_;  // since the last item was returned
+};
+
+}  // namespace cairn::cli

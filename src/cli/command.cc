@@ -1,0 +1,186 @@
+#include "cli/command.h"
+
+#include <ostream>
+#include <utility>
+
+#include "base/common/return_if_error.h"
+#include "cli/terminal/command_line.h"
+#include "config/find_cluster_file.h"
+
+namespace cairn::cli {
+namespace {
+
+/// After an error that a wrong cluster file can cause, prints the path unless the user chose it.
+void PrintClusterFileHint(const Context& context, const client::Client& client) {
+  const int code = *context.exit_code;
+  const bool may_be_wrong_file =
+      code == ExitCode(Code::kUsage) || code >= ExitCode(Code::kUnavailable);
+  if (may_be_wrong_file && !context.global->json &&
+      !config::IsClusterFileExplicit(context.global->config)) {
+    *context.streams.err << "the cluster file was " << client.cluster().path << "\n";
+  }
+}
+
+/// Runs a command with the console's client. `node` is asked first for this command only.
+int RunInConsole(const Context& context, const std::string& name, NodeId node,
+                 const std::function<int(const Invocation&)>& run) {
+  const GlobalOptions& global = *context.global;
+  const Invocation command{context.streams.console_client, context.streams, global.json};
+  if (!global.config.empty() || !global.key.empty() || global.timeout) {
+    return Reject(command, name,
+                  Status::Usage("pass --config, --key and --timeout when you start the console"));
+  }
+  if (const Status found = node == 0 ? Status::Ok() : command.client->FindNode(node); !found.ok()) {
+    return Reject(command, name, found);
+  }
+  const NodeId preferred = command.client->preferred();
+  command.client->Prefer(node == 0 ? preferred : node);
+  const int code = run(command);
+  command.client->Prefer(preferred);
+  return code;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeId node) {
+  Result<config::Cluster> loaded = LoadClientCluster(*context.global);
+  CAIRN_RETURN_IF_ERROR(loaded.status());
+  config::Cluster cluster = std::move(loaded).value();
+  client::Options options;
+  const Result<Micros> timeout = ResolveTimeout(*context.global);
+  CAIRN_RETURN_IF_ERROR(timeout.status());
+  options.timeout = timeout.value();
+  client::Environment environment = context.streams.environment(cluster);
+  auto client =
+      std::make_unique<client::Client>(std::move(cluster), options, std::move(environment));
+  if (node != 0) {
+    CAIRN_RETURN_IF_ERROR(client->FindNode(node));
+    client->Prefer(node);
+  }
+  return client;
+}
+
+CLI::App* AddCommand(CLI::App* app, const std::shared_ptr<Context>& context,
+                     const std::string& name, const std::string& description,
+                     const std::shared_ptr<CommandArgs>& args,
+                     const std::function<int(const Invocation&, const CommandArgs&)>& run) {
+  CLI::App* command = app->add_subcommand(name, description);
+  AddGlobalOptions(command, context->global);
+  command->callback([command, context, name, args, run] {
+    if (!command->get_subcommands().empty()) {
+      return;  // A subcommand runs instead.
+    }
+    if (context->streams.console_client != nullptr) {
+      *context->exit_code =
+          RunInConsole(*context, name, args->node,
+                       [&](const Invocation& invocation) { return run(invocation, *args); });
+      return;
+    }
+    const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, args->node);
+    if (!client.ok()) {
+      *context->exit_code =
+          ReportError(context->streams, context->global->json, name, client.status());
+      return;
+    }
+    *context->exit_code =
+        run({client.value().get(), context->streams, context->global->json}, *args);
+    if (name != "lock") {  // Its exit code is that of the user's command.
+      PrintClusterFileHint(*context, *client.value());
+    }
+  });
+  return command;
+}
+
+CLI::Option* AddNode(CLI::App* command, const char* name, NodeId* node, const char* description) {
+  return command->add_option(name, *node, description)
+      ->check(CLI::Range(1U, kMaxNodes))
+      ->type_name("N");
+}
+
+CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* nodes,
+                      const char* description) {
+  // CLI11's own delimiter would read a lone comma as an empty list, which often means all nodes.
+  const auto check = [](const std::string& word) -> std::string {
+    const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds({word});
+    return ids.ok() && ids->empty() ? "the list is empty; name nodes, as in 1,2"
+                                    : ids.status().message();
+  };
+  const auto store = [nodes](const std::vector<std::string>& args) {
+    *nodes = terminal::ParseNodeIds(args).value();
+  };
+  return command->add_option_function<std::vector<std::string>>(name, store, description)
+      ->check(CLI::Validator(check, ""))
+      ->type_name("N");
+}
+
+CLI::Validator NotNegative() {
+  return CLI::Validator(
+      [](const std::string& word) {
+        return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
+      },
+      "");
+}
+
+CLI::Validator LeaseSeconds() {
+  const auto check = [](const std::string& word) {
+    return terminal::ParseNumber(word, api::kMaxLeaseSeconds).value_or(0) < api::kMinLeaseSeconds
+               ? "a lease lasts whole seconds, from 1s to 365d"
+               : "";
+  };
+  return {check, ""};
+}
+
+CLI::Option* AddAfter(CLI::App* command, TrustArgs* args) {
+  CLI::Option* after = command
+                           ->add_option("--after", args->after,
+                                        "a head or proof that you have verified; the proof must "
+                                        "continue its history and keys")
+                           ->check(NotEmpty("name a file, or omit the option"))
+                           ->type_name("FILE");
+  command
+      ->add_option("--accept-unlinked", args->unlinked,
+                   "accept that dropped hashes leave no path from the head of this size")
+      ->check(NotNegative())
+      ->check(NotEmpty("give a size, or omit the option"))
+      ->needs(after)
+      ->type_name("SIZE")
+      ->allow_extra_args(false);
+  return after;
+}
+
+CLI::Option* AddAt(CLI::App* command, const std::shared_ptr<CommandArgs>& args, const char* name,
+                   const char* description) {
+  return command
+      ->add_option_function<Revision>(
+          name, [args](const Revision& revision) { args->at = revision; }, description)
+      ->check(NotNegative())
+      ->type_name("REVISION");
+}
+
+void AddBytes(CLI::App* command, const char* name, std::string* bytes, const char* description) {
+  const auto store = [bytes](const CLI::results_t& typed) {
+    *bytes = typed.at(0);
+    return true;
+  };
+  command->add_option(name, store, description)->required()->type_name("");
+}
+
+CLI::Validator NotEmpty(const std::string& hint) {
+  return CLI::Validator(
+      [hint](const std::string& word) {
+        return word.empty() ? "the value is empty; " + hint : std::string();
+      },
+      "");
+}
+
+void AddRange(CLI::App* command, const std::shared_ptr<CommandArgs>& args) {
+  CLI::Option* prefix = command->add_flag("--prefix", args->prefix, "all keys that begin with KEY");
+  CLI::Option* end =
+      command->add_option("--to", args->end, "all keys from KEY up to, but not including, END");
+  CLI::Option* from = command->add_flag("--from-key", args->from_key, "all keys from KEY on");
+  end->check(NotEmpty("use --from-key for a range without an end"));
+  end->type_name("END")->excludes(prefix)->excludes(from);
+  prefix->excludes(from);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,54 @@
+#pragma once
+// Implements the commands that need a transaction: conditional put and del, del of a range, cas and
+// txn. Each Run function returns the exit code. With `previous` it prints the replaced or deleted
+// entries. If a Condition fails, it prints the key's current state and returns 3.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "api/transaction.h"
+#include "cli/invocation.h"
+
+namespace cairn::cli {
+
+/// The preconditions for changing a key. All that are set must hold.
+struct Condition {
+  bool absent = false;
+  std::optional<Revision> revision = {};
+  std::optional<std::string> value = {};
+
+  [[nodiscard]] bool any() const { return absent || revision || value; }
+};
+
+struct TxnOutcome {
+  client::OperationResult result;
+  api::TxnResult returned;
+  bool result_lost = false;  ///< The node answered a late retry, and no longer had `returned`.
+  bool wrote = false;   ///< A key was put or deleted. With `lost`, any write of the branch counts.
+  Status missing = {};  ///< Not ok if `returned` lacks entries that the transaction asked for.
+};
+
+/// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries
+/// that exceeded the size limits of a result.
+[[nodiscard]] TxnOutcome CompleteOutcome(client::Client* client,
+                                         const api::Transaction& transaction,
+                                         client::OperationResult result);
+
+/// Puts the key if `condition` holds, and attaches it to `lease` unless that is 0.
+int RunPutIf(const Invocation& command, const std::string& key, const std::string& value,
+             const Condition& condition, bool previous, api::LeaseId lease);
+/// Like RunPutIf, but grants a new lease, which it revokes if the put definitely was not applied.
+int RunPutWithTtl(const Invocation& command, const std::string& key, const std::string& value,
+                  const Condition& condition, bool previous, std::uint32_t seconds);
+int RunCas(const Invocation& command, const std::string& key, const std::string& old,
+           const std::string& value);
+int RunDelIf(const Invocation& command, const std::string& key, const Condition& condition,
+             bool previous);
+/// Deletes the keys in [from, to) in one transaction. An empty `to` means no upper bound.
+int RunDelRange(const Invocation& command, const std::string& from, const std::string& to,
+                bool previous);
+/// Runs the transaction in `text`; see ParseTransaction for the format.
+int RunTxn(const Invocation& command, const std::string& text);
+
+}  // namespace cairn::cli

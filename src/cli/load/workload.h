@@ -1,0 +1,49 @@
+#pragma once
+// Generates the operations of a benchmark. Keys have 16 bytes, and are drawn uniformly from a key
+// space (kFill uses each once, in order). Values have a fixed size and begin with their key, so
+// that a read can check its result.
+
+#include <cstdint>
+#include <optional>
+#include <random>
+#include <string>
+#include <string_view>
+
+namespace cairn::load {
+
+enum class LoadOp : std::uint8_t {
+  kPut,
+  kGet,   ///< Linearizable.
+  kMix,   ///< Half puts, half gets, at random.
+  kFill,  ///< Puts every key of the key space once.
+};
+
+struct LoadOperation {
+  bool is_write = false;
+  std::uint64_t key_index = 0;
+};
+
+class Workload {
+ public:
+  /// Requires: keys > 0.
+  Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed);
+
+  /// Returns the next operation, or nullopt once kFill has put every key.
+  std::optional<LoadOperation> Next();
+
+  /// Sets `key` to a name such as "bench-0000000042".
+  static void SetKey(std::uint64_t key_index, std::string* key);
+  /// Sets `value` to the key followed by new, incompressible bytes.
+  void SetValue(std::string_view key, std::string* value);
+  /// Returns true if SetValue could have made this value for this key, with any value size.
+  [[nodiscard]] static bool ValueMatchesKey(std::string_view key, std::string_view value);
+
+ private:
+  LoadOp op_;
+  std::uint64_t keys_;
+  std::size_t value_size_;
+  std::uint64_t filled_ = 0;
+  std::mt19937_64 random_;
+};
+
+}  // namespace cairn::load

@@ -1,0 +1,282 @@
+#include "config/issue_certificates.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "base/common/return_if_error.h"
+#include "base/keys/authority.h"
+#include "base/keys/node_name.h"
+#include "base/system/clock.h"
+#include "base/system/file.h"
+#include "base/text/text.h"
+#include "config/cluster.h"
+#include "config/cluster_editor.h"
+#include "config/file_edit.h"
+#include "config/host.h"
+#include "config/init_keys.h"
+#include "config/members_file.h"
+#include "config/table_reader.h"
+
+namespace cairn::config {
+namespace {
+
+constexpr std::int64_t kSecondsPerDay = 86'400;
+// Certificates are backdated so that machines with slow clocks accept them.
+constexpr std::int64_t kBackdatedSeconds = 3600;
+
+bool PathExists(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+Status CheckCertificateOptions(const CertificateOptions& options) {
+  for (const std::string& name : options.clients) {
+    if (const Status status = keys::CheckNewName(name); !status.ok()) {
+      return Status::Usage(Quoted(name) + " can't be a client: " + status.message());
+    }
+    if (name == "ca" || keys::IsNodeName(name)) {
+      return Status::Usage(Quoted(name) +
+                           " can't be a client: the authority and the nodes get their "
+                           "certificates without being named; leave it out, or use another name");
+    }
+  }
+  for (const std::string& host : options.hosts) {
+    if (!IsValidHost(host) || !SuggestBareHost(host).empty()) {
+      return Status::Usage(Quoted(host) +
+                           " is no host; give a name or an IP address, without a port");
+    }
+  }
+  return options.days >= 1 && options.days <= kAuthorityDays
+             ? Status::Ok()
+             : Status::Usage("a certificate lasts 1 to " + std::to_string(kAuthorityDays) +
+                             " days");
+}
+
+/// Plans all files in memory, and writes them only if there is no conflict.
+class CertificateIssuer {
+ public:
+  CertificateIssuer(Cluster cluster, ClusterEditor editor, const CertificateOptions& options)
+      : cluster_(std::move(cluster)),
+        editor_(std::move(editor)),
+        options_(options),
+        folder_(std::filesystem::path(cluster_.path).parent_path() / "certs"),
+        now_(static_cast<std::int64_t>(system::WallNow() / kSecond)) {}
+
+  Result<IssueResult> Run() {
+    for (const auto step : {&CertificateIssuer::PlanAuthority, &CertificateIssuer::PlanNodes,
+                            &CertificateIssuer::PlanClients, &CertificateIssuer::Write}) {
+      CAIRN_RETURN_IF_ERROR((this->*step)());
+    }
+    return result_;
+  }
+
+ private:
+  [[nodiscard]] std::string PathOf(const std::string& file) const { return folder_ + "/" + file; }
+  [[nodiscard]] bool RefersTo(const std::string& path, const std::string& file) const {
+    return std::filesystem::path(path).lexically_normal() == PathOf(file);
+  }
+
+  Status PlanAuthority() {
+    const std::string& certificate = result_.authority = PathOf("ca.pem");
+    const std::string& key = result_.authority_key = PathOf("ca.key");
+    const std::string& configured_ca = cluster_.nodes.front().tls.client_ca;
+    if (!configured_ca.empty() && !RefersTo(configured_ca, "ca.pem")) {
+      return Status::Usage("the cluster has another authority, " + configured_ca +
+                           "; get certificates from that one, or take http_client_ca out of " +
+                           cluster_.path + " to make a new one");
+    }
+    keys::CertifiedKey pem;
+    if (configured_ca.empty() && !PathExists(certificate) && !PathExists(key)) {
+      pem = keys::Authority::Create(
+          "cairn authority " + text::ClientText(system::RandomBits()),
+          {now_ - kBackdatedSeconds, now_ + kAuthorityDays * kSecondsPerDay});
+      created_ = {{key, pem.key}, {certificate, pem.certificate}};
+      result_.is_new_authority = true;
+    }
+    for (const auto& [path, text] :
+         {std::pair(certificate, &pem.certificate), std::pair(key, &pem.key)}) {
+      const Result<std::string> read = text->empty() ? ReadTextFile(path) : *text;
+      if (!read.ok()) {
+        return Status::Usage(read.status().message() +
+                             "; run this where both files of the authority are. " +
+                             NewAuthorityAdvice());
+      }
+      *text = read.value();
+    }
+    const Result<keys::Authority> authority = keys::Authority::Open(pem);
+    if (!authority.ok() || authority->validity().not_after <= now_) {
+      return Status::Usage("can't sign with " + certificate + " and " + key + ": " +
+                           (authority.ok() ? "it has expired" : authority.status().message()) +
+                           ". " + NewAuthorityAdvice());
+    }
+    authority_ = authority.value();
+    return configured_ca.empty() ? editor_.SetInCluster("http_client_ca", "certs/ca.pem")
+                                 : Status::Ok();
+  }
+
+  [[nodiscard]] std::string NewAuthorityAdvice() const {
+    return "For a new authority, move " + folder_ +
+           " away and take http_client_ca out of the cluster file";
+  }
+
+  /// Returns the subject of NAME.pem if this authority issued it for that name.
+  [[nodiscard]] std::optional<keys::Subject> ReadIssued(const std::string& name) const {
+    const Result<std::string> text = ReadTextFile(PathOf(name + ".pem"));
+    const std::optional<keys::Subject> subject =
+        text.ok() ? authority_->Verify(text.value()) : std::nullopt;
+    return subject && subject->name == name ? subject : std::nullopt;
+  }
+
+  Result<IssuedCertificate> PlanCertificate(const std::string& name, std::set<std::string> hosts) {
+    IssuedCertificate planned{.certificate = PathOf(name + ".pem"), .key = PathOf(name + ".key")};
+    const std::optional<keys::Subject> old = ReadIssued(name);
+    for (const std::string& path : {planned.certificate, planned.key}) {
+      if (!old && PathExists(path)) {
+        return Status::Usage(path + " is in the way: it is not part of a certificate that " +
+                             result_.authority + " has signed for " + name + "; move it away");
+      }
+    }
+    if (old) {
+      hosts.insert(old->hosts.begin(), old->hosts.end());
+      const keys::Validity validity = old->validity;
+      const bool has_time =
+          validity.not_before <= now_ &&
+          3 * (validity.not_after - now_) > validity.not_after - validity.not_before;
+      if (!options_.renew && has_time && hosts.size() == old->hosts.size()) {
+        planned.expires_at = validity.not_after;
+        return planned;
+      }
+    }
+    planned.expires_at = std::min(now_ + options_.days * kSecondsPerDay - kBackdatedSeconds,
+                                  authority_->validity().not_after);
+    const keys::Subject subject{
+        name, {hosts.begin(), hosts.end()}, {now_ - kBackdatedSeconds, planned.expires_at}};
+    if (old) {
+      const Result<std::string> text = ReadTextFile(planned.certificate);
+      CAIRN_RETURN_IF_ERROR(text.status());
+      renewed_.emplace_back(planned.certificate, authority_->Renew(text.value(), subject));
+    } else {
+      const keys::CertifiedKey issued = authority_->Issue(subject);
+      created_.emplace_back(planned.key, issued.key);
+      created_.emplace_back(planned.certificate, issued.certificate);
+    }
+    planned.state = old ? IssuedCertificate::State::kRenewed : IssuedCertificate::State::kNew;
+    return planned;
+  }
+
+  Status PlanNodes() {
+    for (const NodeAddress& node : cluster_.nodes) {
+      const std::string name = "node" + std::to_string(node.id);
+      if (!node.tls.enabled()) {
+        CAIRN_RETURN_IF_ERROR(editor_.SetInNode(node.id, "http_cert", "certs/" + name + ".pem"));
+        CAIRN_RETURN_IF_ERROR(editor_.SetInNode(node.id, "http_key", "certs/" + name + ".key"));
+      } else if (!RefersTo(node.tls.certificate, name + ".pem")) {
+        result_.nodes[node.id] = {node.tls.certificate, node.tls.key,
+                                  IssuedCertificate::State::kExternal};
+        continue;
+      }
+      std::set<std::string> hosts = {keys::NormalizeCertificateHost(node.host), "localhost",
+                                     "127.0.0.1", "::1"};
+      for (const std::string& host : options_.hosts) {
+        hosts.insert(keys::NormalizeCertificateHost(host));
+      }
+      const Result<IssuedCertificate> planned = PlanCertificate(name, std::move(hosts));
+      CAIRN_RETURN_IF_ERROR(planned.status());
+      result_.nodes[node.id] = planned.value();
+    }
+    return Status::Ok();
+  }
+
+  Status PlanClients() {
+    std::set<std::string> names(options_.clients.begin(), options_.clients.end());
+    std::set<std::string> without_table = names;
+    for (const Client& client : cluster_.clients) {
+      const std::string& name = client.caller.name;
+      if (without_table.erase(name) == 0) {
+        if (!keys::IsNodeName(name) && ReadIssued(name)) {
+          names.insert(name);
+        }
+      } else if (Status same = CheckSameRights(cluster_, client.caller, options_.role,
+                                               PrefixLines(options_.access));
+                 !same.ok()) {
+        return same;
+      }
+    }
+    for (const std::string& name : without_table) {
+      editor_.Append("\n[[client]]\n" + TomlLine("name", name) +
+                     TomlLine("role", options_.role.empty() ? "writer" : options_.role) +
+                     PrefixLines(options_.access));
+    }
+    for (const std::string& name : names) {
+      const Result<IssuedCertificate> planned = PlanCertificate(name, {});
+      CAIRN_RETURN_IF_ERROR(planned.status());
+      result_.clients[name] = planned.value();
+    }
+    return Status::Ok();
+  }
+
+  Status Write() {
+    // The folder is world-readable because a node's service user must read the certificates.
+    const bool is_new_folder = ::mkdir(folder_.c_str(), 0755) == 0;
+    if (is_new_folder) {
+      (void)::chmod(folder_.c_str(), 0755);
+      system::SyncParentDirectory(folder_);
+    }
+    Status status;
+    std::vector<std::string> written;
+    for (const auto& [path, text] : created_) {
+      status = CreateTextFile(path, text, path.ends_with(".key") ? 0600 : 0644);
+      if (!status.ok()) {
+        break;
+      }
+      written.push_back(path);
+    }
+    for (const auto& [path, text] : renewed_) {
+      status = status.ok() ? ReplaceTextFile(path, text) : status;
+    }
+    result_.edited_file = editor_.has_changes();
+    status = status.ok() ? editor_.Save() : status;
+    if (!status.ok()) {
+      for (const std::string& path : written) {
+        ::unlink(path.c_str());
+      }
+      if (is_new_folder) {
+        ::rmdir(folder_.c_str());
+      }
+    }
+    return status;
+  }
+
+  const Cluster cluster_;
+  ClusterEditor editor_;
+  const CertificateOptions& options_;
+  const std::string folder_;
+  const std::int64_t now_;
+  std::optional<keys::Authority> authority_;
+  IssueResult result_;
+  std::vector<std::pair<std::string, std::string>> created_;  // Path and content.
+  std::vector<std::pair<std::string, std::string>> renewed_;
+};
+
+}  // namespace
+
+Result<IssueResult> IssueCertificates(const std::string& cluster_file,
+                                      const CertificateOptions& options) {
+  CAIRN_RETURN_IF_ERROR(CheckCertificateOptions(options));
+  const system::FileDescriptor lock = LockClusterFile(cluster_file);
+  Result<Cluster> cluster = LoadClusterWithKeys(cluster_file);
+  ClusterEditor editor;
+  const Status opened = cluster.ok() ? editor.Open(cluster->path) : cluster.status();
+  return opened.ok()
+             ? CertificateIssuer(std::move(cluster).value(), std::move(editor), options).Run()
+             : opened;
+}
+
+}  // namespace cairn::config

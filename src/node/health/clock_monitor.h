@@ -1,0 +1,27 @@
+#pragma once
+// Warns if this node's clock differs from a quorum's, or if the chain's block times are in the
+// future (R11). Agreement does not depend on clocks, but the operator should know.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/common/types.h"
+
+namespace cairn::node {
+
+class ClockMonitor {
+ public:
+  /// Returns a warning to log if `ahead` or `skew` (see api::ReplicaStatus) is too large, at most
+  /// once in ten minutes. `now` is monotonic.
+  std::optional<std::string> Poll(Micros ahead, std::int64_t skew, Micros now);
+  /// Returns the current warning for as long as the problem lasts.
+  [[nodiscard]] const std::optional<std::string>& warning() const { return warning_; }
+
+ private:
+  std::optional<std::string> warning_;
+  Micros warned_at_ = 0;
+  std::optional<Micros> skewed_since_;
+};
+
+}  // namespace cairn::node

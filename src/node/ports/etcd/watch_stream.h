@@ -1,0 +1,128 @@
+#pragma once
+// WatchStream serves one Watch call with any number of watches, over gRPC or the gateway.
+//
+// Memory: the stream buffers no events. If the client has no capacity for a message, the message is
+// dropped, and its watch reads it again once capacity is reserved. A revision that takes several
+// reads is sent in fragments if the client accepts them. Otherwise it is read twice: to measure it,
+// and to send it in chunks as one message.
+//
+// Progress: a client resumes every watch after the revision of a progress report, so that revision
+// must not be below a sent event or above an unsent one. A progress request therefore sets a
+// barrier at the store's revision. Watches behind the barrier catch up without waiting for changes;
+// for an idle watch, the node only confirms that there are none. No watch sends an event beyond the
+// barrier until the report is sent. The report must not precede the start of a watch either, so the
+// barrier is set only once the store has reached every start revision.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/ports/etcd/channel.h"
+#include "node/ports/etcd/port_state.h"
+#include "node/ports/etcd/watch.h"
+
+namespace cairn::ports::etcd {
+
+class WatchStream final : public Receiver, public std::enable_shared_from_this<WatchStream> {
+ public:
+  /// `port` must outlive the call.
+  WatchStream(PortState* port, std::shared_ptr<Channel> channel);
+  ~WatchStream() override { Cancel(); }
+
+  void Receive(RawRequest request) override;
+  /// The watches continue after the client's last request.
+  void ReceiveEnd() override {}
+  void Cancel() override;
+
+ private:
+  using Id = std::int64_t;
+  using Response = etcdserverpb::WatchResponse;
+  /// A watch that waits for `bytes` of capacity.
+  struct BlockedWatch {
+    Id id = 0;
+    std::size_t bytes = 0;
+  };
+  /// A revision that takes several reads. Nothing else is sent until it is complete.
+  struct LargeRevision {
+    enum class Phase : std::uint8_t { kFragments, kMeasuring, kSending };
+
+    Watch* watch = nullptr;
+    Phase phase = Phase::kMeasuring;
+    Revision compacted = 0;  // Fixed at the start, so that both passes give the same events.
+    std::size_t bytes = 0;   // Size of the events that are measured but not yet sent.
+    bool needs_capacity = false;
+  };
+
+  /// The call that announces a new watch to a crash test (node/faults/interceptor.h).
+  struct Announcement {
+    ops::Call call;
+    Task task;
+  };
+
+  /// Does all work that has become possible. Every callback ends by calling it.
+  void Advance();
+  void OnCapacity(std::size_t reserved);
+  /// Returns false while a crash test delays the watch that the next request creates.
+  [[nodiscard]] bool MayServeNext();
+  void Serve(const RawRequest& raw_request);
+  void Create(etcdserverpb::WatchCreateRequest* request, Revision now);
+  /// Removes the watch, and sends its last message.
+  void Remove(Watch* watch, Revision revision, Response* message);
+
+  /// Reads the changes that follow those already sent.
+  void ReadNext(Watch* watch, bool immediately = false);
+  void Run(Watch* watch);
+  void OnTaskEvent(Watch* watch, Task::Event event);
+  void HandleFailure(Watch* watch, std::size_t reserved_bytes);
+  void HandleChanges(Watch* watch, std::size_t reserved_bytes);
+  void BeginLargeRevision(Watch* watch);
+  void ContinueLargeRevision();
+  /// Records that the watch has sent all events up to `revision`.
+  void MarkSent(Watch* watch, Revision revision);
+  void SetBehind(Watch* watch, bool is_behind);
+  [[nodiscard]] bool MaySend(std::size_t bytes, std::size_t reserved_bytes) const;
+  /// Suspends the watch until there is capacity for a message of about `bytes`.
+  void WaitForCapacity(Watch* watch, std::size_t bytes);
+
+  /// Sets the barrier at the store's revision, or retries later if a watch is ahead of the store.
+  /// `waited` is the time since the first attempt.
+  void SetBarrier(Micros waited = 0);
+  /// Removes the barrier, and resumes the watches that wait at it.
+  void LiftBarrier();
+  /// Reports progress if all watches have reached the barrier.
+  void MaybeReportProgress();
+
+  [[nodiscard]] Revision StoreRevision() const;
+  void Send(Id id, Revision revision, Response* message);
+  void End(const RpcStatus& status);
+
+  PortState* const port_;
+  const std::shared_ptr<Channel> channel_;
+  bool is_closed_ = false;
+  std::deque<RawRequest> requests_;
+  bool should_yield_ = false;  // The next request waits for a later turn.
+  net::http::Loop::Timer retry_timer_;
+  std::unique_ptr<Announcement> announcement_;
+  std::map<Id, Watch> watches_;
+  Id next_id_ = 0;
+
+  std::size_t written_bytes_ = 0;         // Since the client last had capacity.
+  std::size_t total_reserved_bytes_ = 0;  // The sum of Watch::reserved_bytes.
+  bool awaits_capacity_ = false;
+  bool has_reservation_ = false;  // The last wait reserved memory.
+  std::deque<BlockedWatch> blocked_;
+  std::optional<LargeRevision> large_revision_;
+
+  std::optional<Revision> barrier_;
+  std::size_t num_behind_ = 0;        // Watches that have not reached the barrier.
+  std::vector<Id> at_barrier_;        // May include watches that have ended.
+  Revision max_start_revision_ = 0;   // No watch starts after this revision.
+  bool is_progress_pending_ = false;  // Progress was requested again after the barrier was set.
+  net::http::Loop::Timer barrier_timer_;
+};
+
+}  // namespace cairn::ports::etcd

@@ -1,0 +1,38 @@
+#pragma once
+// Checks the permissions of client calls, and sets the author under which a write enters the chain.
+// Without keys, any client that connects may do anything, and writes have no author.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "net/wire/warn_limiter.h"
+#include "node/ports/client_port.h"
+
+namespace cairn::node {
+
+class AccessControl {
+ public:
+  /// `log` gets a line for each denial and each admin command, at a limited rate.
+  explicit AccessControl(const std::function<void(const std::string&)>& log)
+      : denial_log_(log), command_log_(log) {}
+
+  /// Returns kDenied if the client lacks permission. Otherwise sets a write's author and session.
+  Status Authorize(engine::InboundCall* call);
+  /// Changes the answer to kDenied if a condition that Authorize added to an append has failed.
+  /// Every answer to a write must pass through here.
+  void TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answer);
+  [[nodiscard]] std::uint64_t denied() const { return denied_; }
+
+ private:
+  net::WarnLimiter denial_log_;
+  net::WarnLimiter command_log_;  // Separate, so that denials can't suppress these lines.
+  std::uint64_t denied_ = 0;
+};
+
+/// Returns the session ID that the cluster uses for `client`: a hash of author and client ID, or
+/// `client` itself if there is no author. Locking out another author by taking its session ID first
+/// thus needs 2^64 tries. An existing session belongs to its author anyway (core/kv/sessions.h).
+[[nodiscard]] ClientId SessionOf(const Author& author, ClientId client);
+
+}  // namespace cairn::node
