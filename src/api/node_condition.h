@@ -54,7 +54,7 @@ struct NodeCondition {
     kMajorityLostData,   ///< Too few of the connected voters still have their data.
     kBallotsExhausted,   ///< It has promised the highest possible ballot.
     kLeaderUnreachable,  ///< Its peers reach a leader, but it does not.
-    kDiskHung,           ///< A table file write hangs (core/replica/backpressure.h).
+    kDiskHung,           ///< A table file write hangs (core/replica/disks.h).
     kStuckLinks,         ///< Its blocks reach no quorum, or the leader's blocks do not reach it.
     kNoLeader,
     kHasLeader,  ///< `other` leads; that may be the node itself.

@@ -5,13 +5,10 @@
 #include <memory>
 #include <utility>
 
+#include "cli/admin/admin_commands.h"
 #include "cli/admin/bench.h"
-#include "cli/admin/member.h"
-#include "cli/admin/retention.h"
 #include "cli/admin/trace.h"
-#include "cli/admin/upgrade.h"
 #include "cli/admin/verify_cluster.h"
-#include "cli/admin/wait.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/command.h"
 #include "cli/crashtest/crashtest.h"

@@ -22,10 +22,7 @@
 
 #include "base/keys/key.h"
 #include "base/system/descriptors.h"
-#include "cli/admin/import.h"
-#include "cli/admin/init.h"
-#include "cli/admin/keys.h"
-#include "cli/admin/restore.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/client_commands.h"
 #include "cli/dev/dev_commands.h"
 #include "cli/help/help.h"

@@ -8,7 +8,7 @@
 #include <system_error>
 
 #include "base/common/return_if_error.h"
-#include "base/keys/node_name.h"
+#include "base/keys/key.h"
 #include "base/system/file.h"
 #include "base/text/text.h"
 #include "config/clients.h"

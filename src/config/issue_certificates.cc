@@ -12,7 +12,7 @@
 
 #include "base/common/return_if_error.h"
 #include "base/keys/authority.h"
-#include "base/keys/node_name.h"
+#include "base/keys/key.h"
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "base/text/text.h"

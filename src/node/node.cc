@@ -17,7 +17,7 @@
 #include "core/replica/lane.h"
 #include "node/http_ports.h"
 #include "node/joined_key.h"
-#include "node/observe/rejection_log.h"
+#include "node/observe/event_log.h"
 
 namespace cairn::node {
 namespace {

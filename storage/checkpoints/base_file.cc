@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "core/checkpoint/base.h"
+#include "core/checkpoint/contents.h"
 
 namespace cairn::storage {
 

@@ -20,7 +20,7 @@
 #include "core/chain/recovery.h"
 #include "net/grpc/framing.h"
 #include "net/http/tls.h"
-#include "node/ports/etcd/peer_url.h"
+#include "node/ports/etcd/member_changes.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/unit/cli/offline/export_sample.h"
 

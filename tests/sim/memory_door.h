@@ -1,6 +1,6 @@
 #pragma once
 // The door through which all clients of a simulated node reach its engine. For each range, one limit of a part
-// (core/kv/part_limits.h) is small by chance, so that a few keys cross each of them.
+// (core/kv/range.h) is small by chance, so that a few keys cross each of them.
 
 #include <map>
 #include <unordered_map>

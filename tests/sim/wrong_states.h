@@ -11,7 +11,7 @@ namespace cairn::sim {
 
 inline constexpr std::string_view kStrayKey = "!stray";
 
-/// Puts kStrayKey through the store, because reads skip a row in a known gap (core/kv/gaps.h). The undo log
+/// Puts kStrayKey through the store, because reads skip a row in a known gap (core/kv/store.h). The undo log
 /// does not record this put.
 void PutStrayKey(const kv::StateMachine& machine);
 

@@ -94,7 +94,7 @@ inline constexpr std::size_t kRecentBytes = 8 * 1024 * 1024;
 inline constexpr std::uint64_t kDiskReserveBytes = std::uint64_t{256} << 20;
 /// Bytes. With less free space than this a node takes no block at all. Between the two limits it
 /// takes only the blocks that a majority of full disks needs to finish what is in flight
-/// (core/replica/disk_space.h): at a change of leaders these are kMaxSlotsInFlight blocks at most, and no
+/// (core/replica/disks.h): at a change of leaders these are kMaxSlotsInFlight blocks at most, and no
 /// leader seals more.
 inline constexpr std::uint64_t kDiskFloorBytes = std::uint64_t{128} << 20;
 /// Bytes. With this much free space a node takes new blocks again.

@@ -1,5 +1,3 @@
-#include "cli/admin/certificates.h"
-
 #include <algorithm>
 #include <memory>
 #include <ostream>
@@ -8,6 +6,7 @@
 #include "base/common/return_if_error.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/command.h"
 #include "config/cluster.h"
 #include "config/issue_certificates.h"

@@ -1,4 +1,4 @@
-#include "cli/admin/import.h"
+#include "cli/offline/import.h"
 
 #include <fmt/format.h>
 
@@ -15,8 +15,8 @@
 #include "base/system/progress.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/command.h"
-#include "cli/offline/import.h"
 #include "cli/offline/import_input.h"
 #include "cli/offline/new_cluster_text.h"
 #include "cli/offline/output_directory.h"

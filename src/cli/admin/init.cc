@@ -1,5 +1,3 @@
-#include "cli/admin/init.h"
-
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +14,7 @@
 #include "base/system/file.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/dev/dev_file.h"
 #include "cli/offline/new_cluster_text.h"
 #include "client/link/cluster_pin.h"

@@ -1,5 +1,3 @@
-#include "cli/admin/keys.h"
-
 #include <unistd.h>
 
 #include <map>
@@ -12,11 +10,11 @@
 
 #include "base/common/printable.h"
 #include "base/common/return_if_error.h"
+#include "base/keys/key.h"
 #include "base/keys/key_file.h"
-#include "base/keys/node_name.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
-#include "cli/admin/certificates.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/command.h"
 #include "cli/invocation.h"
 #include "client/admin.h"

@@ -1,5 +1,3 @@
-#include "cli/admin/member.h"
-
 #include <unistd.h>
 
 #include <array>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "base/common/return_if_error.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/admin/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/members_text.h"

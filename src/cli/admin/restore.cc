@@ -1,5 +1,3 @@
-#include "cli/admin/restore.h"
-
 #include <fmt/format.h>
 
 #include <memory>
@@ -16,6 +14,7 @@
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "base/text/time_input.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/command.h"
 #include "cli/offline/backup_chain.h"

@@ -1,4 +1,4 @@
-#include "cli/admin/retention.h"
+#include "client/retention.h"
 
 #include <algorithm>
 #include <functional>
@@ -14,12 +14,12 @@
 #include "base/text/input_error.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/admin/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/retention_text.h"
 #include "client/admin.h"
 #include "client/erasure.h"
-#include "client/retention.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,10 +1,9 @@
-#include "cli/admin/upgrade.h"
-
 #include <algorithm>
 #include <vector>
 
 #include "base/common/version.h"
 #include "base/text/text.h"
+#include "cli/admin/admin_commands.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,11 +1,10 @@
-#include "cli/admin/wait.h"
-
 #include <algorithm>
 #include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "base/common/return_if_error.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/invocation.h"
 

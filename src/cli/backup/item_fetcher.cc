@@ -1,12 +1,15 @@
 #include "cli/backup/item_fetcher.h"
 
 #include <algorithm>
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
+#include "formats/backup/frame_contents.h"
 
 namespace cairn::cli {
 namespace {
@@ -20,6 +23,33 @@ constexpr Slot kMaxBatchItems = 1024;
 constexpr Micros kFetchPollInterval = 100'000;
 /// Applies to a node without a connection. A connected but silent node gets the client's timeout.
 constexpr Micros kFetchConnectTimeout = 500'000;
+
+Result<checkpoint::IndexPtr> FetchBaseIndex(client::Client* client,
+                                            const std::function<Micros()>& now,
+                                            const BackupNodes& nodes) {
+  const backup::BaseDescriptor& base = nodes.base;
+  const std::uint64_t chunks = backup::IndexChunkCount(base.index_bytes);
+  std::string bytes;
+  ItemFetcher fetcher(
+      client, now, nodes.order, {api::BackupCall::Step::kIndex, 0, chunks - 1, base.slot, nodes.id},
+      [&](std::uint64_t, std::string_view chunk) {
+        return chunk.size() == std::min<std::uint64_t>(backup::kIndexChunkBytes,
+                                                       base.index_bytes - bytes.size())
+                   ? Status::Ok()
+                   : Status::Integrity("its piece of the index has the wrong length");
+      });
+  while (bytes.size() < base.index_bytes) {
+    const Result<std::string_view> chunk = fetcher.Next();
+    CAIRN_RETURN_IF_ERROR(chunk.status());
+    bytes += chunk.value();
+  }
+  const Result<checkpoint::IndexPtr> index = backup::ReadBaseIndex(bytes, base);
+  return index.status().code() != Code::kIntegrity
+             ? index
+             : Status::Integrity("node " + std::to_string(fetcher.node()) +
+                                 " sent an invalid checkpoint: " + index.status().message() +
+                                 "; name another node with --node");
+}
 
 }  // namespace
 
@@ -161,6 +191,53 @@ Status ItemFetcher::CombinedError() const {
     code = std::max(code, error.code());
   }
   return {code, message + "; see `cairn status`, and try again"};
+}
+
+BlockFetcher::BlockFetcher(client::Client* client, std::function<Micros()> now,
+                           std::vector<NodeId> nodes, const backup::StartFrame& start, Slot base,
+                           std::uint64_t id)
+    : parent_(base == 0 ? std::optional(start.parent) : std::nullopt),
+      items_(client, std::move(now), std::move(nodes),
+             {.first = base == 0 ? start.first : base + 1, .last = start.last, .backup = id},
+             std::bind_front(&BlockFetcher::ValidateBlock, this)) {}
+
+Result<const Block*> BlockFetcher::Next() {
+  const Status status = items_.Next().status();
+  return status.ok() ? Result<const Block*>(block_.get()) : status;
+}
+
+Status BlockFetcher::ValidateBlock(Slot slot, std::string_view encoded) {
+  Result<BlockPtr> block =
+      backup::ReadBlock(encoded, std::const_pointer_cast<Block>(std::exchange(block_, nullptr)));
+  CAIRN_RETURN_IF_ERROR(block.status());
+  block_ = std::move(block).value();
+  if (block_->slot() != slot || (parent_ && block_->header.parent != *parent_)) {
+    return Status::Integrity("its block does not link to the previous one");
+  }
+  parent_ = block_->hash;
+  return Status::Ok();
+}
+
+Status CopyBase(
+    client::Client* client, const std::function<Micros()>& now, const BackupNodes& nodes,
+    backup::FileWriter* writer,
+    const std::function<void(std::uint64_t done, std::uint64_t total, NodeId node)>& progress) {
+  const Result<checkpoint::IndexPtr> fetched = FetchBaseIndex(client, now, nodes);
+  CAIRN_RETURN_IF_ERROR(fetched.status());
+  const checkpoint::Index& index = *fetched.value();
+  ItemFetcher fetcher(
+      client, now, nodes.order,
+      {api::BackupCall::Step::kParts, 0, index.part_count() - 1, index.slot(), nodes.id},
+      [&index](std::uint64_t number, std::string_view part) {
+        return index.CheckPart(number, part);
+      });
+  Status status = writer->AddIndex(index);
+  for (std::size_t number = 0; status.ok() && number < index.part_count(); ++number) {
+    const Result<std::string_view> part = fetcher.Next();
+    status = part.ok() ? writer->AddPart(part.value()) : part.status();
+    progress(index.PartOffset(number), index.file_bytes(), fetcher.node());
+  }
+  return status;
 }
 
 }  // namespace cairn::cli

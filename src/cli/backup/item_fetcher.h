@@ -16,7 +16,10 @@
 #include <vector>
 
 #include "api/call.h"
+#include "cli/backup/backup_nodes.h"
 #include "client/client.h"
+#include "formats/backup/file_writer.h"
+#include "formats/backup/format.h"
 
 namespace cairn::cli {
 
@@ -66,5 +69,39 @@ class ItemFetcher {
   std::string_view item_;
   std::map<NodeId, Status> errors_;  // since the last item was returned
 };
+
+/// Fetches the blocks of a backup (item_fetcher.h), and verifies each block and its parent hash.
+class BlockFetcher {
+ public:
+  /// Fetches the blocks of the file that `start` describes, or only those above `base` if that is
+  /// not 0. `id` identifies the backup (api::BackupCall::backup).
+  BlockFetcher(client::Client* client, std::function<Micros()> now, std::vector<NodeId> nodes,
+               const backup::StartFrame& start, Slot base = 0, std::uint64_t id = 0);
+  BlockFetcher(const BlockFetcher&) = delete;
+  BlockFetcher& operator=(const BlockFetcher&) = delete;
+
+  /// Returns the next block, which stays valid until the next call. Returns the errors of
+  /// ItemFetcher::Next, and kUsage if the block needs a newer release.
+  [[nodiscard]] Result<const Block*> Next();
+  [[nodiscard]] NodeId node() const { return items_.node(); }
+
+ private:
+  Status ValidateBlock(Slot slot, std::string_view encoded);
+
+  std::optional<Hash> parent_;  // unknown for the first block above a base
+  BlockPtr block_;
+  ItemFetcher items_;
+};
+
+// Copies the base checkpoint from the nodes into a backup file (item_fetcher.h). The index is
+// verified against the digest, and each part against the index.
+
+/// Writes `nodes.base`, which must exist, and calls `progress` after each part with byte counts and
+/// the sending node. Returns the errors of ItemFetcher::Next and of the writer, kIntegrity if the
+/// index is invalid, and kUsage if the base needs a newer release.
+[[nodiscard]] Status CopyBase(
+    client::Client* client, const std::function<Micros()>& now, const BackupNodes& nodes,
+    backup::FileWriter* writer,
+    const std::function<void(std::uint64_t done, std::uint64_t total, NodeId node)>& progress);
 
 }  // namespace cairn::cli

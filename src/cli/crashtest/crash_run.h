@@ -6,7 +6,7 @@
 
 #include "cli/crashtest/application.h"
 #include "cli/crashtest/crash_points.h"
-#include "cli/crashtest/run_options.h"
+#include "cli/crashtest/run_driver.h"
 
 namespace cairn::cli {
 

@@ -5,7 +5,6 @@
 #include <cstdio>
 
 #include "base/common/check.h"
-#include "cli/load/random_bytes.h"
 
 namespace cairn::load {
 

@@ -17,14 +17,17 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/common/block.h"
+#include "base/common/return_if_error.h"
 #include "base/common/status.h"
 #include "core/chain/history_tree.h"
 #include "core/chain/kept_tiles.h"
 #include "core/checkpoint/file_reader.h"
 #include "core/checkpoint/file_writer.h"
+#include "core/kv/base.h"
 #include "core/kv/table.h"
 
 namespace cairn::checkpoint {
@@ -77,5 +80,18 @@ struct Tile {
 /// Reads all tiles and returns the history up to the file's slot. Returns kIntegrity if a full tile
 /// does not match its entry in the level above, or a kept block does not match its leaf.
 [[nodiscard]] Result<chain::HistoryTree> CheckHistory(const FileReader& file);
+
+// Adapts a checkpoint file to kv::Base, so that reads of past revisions can use it.
+
+/// Returns a base that holds a copy of `file`. Fails if ReadRevision fails.
+[[nodiscard]] inline Result<kv::Base> MakeBase(const FileReader& file) {
+  const Result<Revision> revision = ReadRevision(file);
+  CAIRN_RETURN_IF_ERROR(revision.status());
+  return kv::Base{
+      file.index()->slot(), revision.value(),
+      [file](std::string_view from, std::string_view to, const kv::TableView::Visit& visit) {
+        return ScanTable(file, from, to, visit);
+      }};
+}
 
 }  // namespace cairn::checkpoint

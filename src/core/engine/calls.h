@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "core/engine/clients.h"
 #include "core/engine/reads.h"
-#include "core/engine/request_kind.h"
 #include "core/engine/time_budgets.h"
 #include "core/engine/watches.h"
 #include "core/replica/replica.h"

@@ -16,6 +16,9 @@
 
 namespace cairn::engine {
 
+/// The kinds of calls that the replica answers, as the metrics distinguish them.
+enum class RequestKind : std::uint8_t { kWrite, kRead, kLease, kLast = kLease };
+
 struct CollectedChanges;
 
 /// Identifies where a reply goes. Only the implementation of Clients interprets the fields.

@@ -9,7 +9,7 @@
 #include "core/engine/clients.h"
 #include "core/kv/base.h"
 #include "core/kv/effects_sweep.h"
-#include "core/kv/part_limits.h"
+#include "core/kv/range.h"
 #include "core/kv/state_machine.h"
 
 namespace cairn::engine {

@@ -29,7 +29,7 @@
 #include "core/kv/base.h"
 #include "core/kv/base_reader.h"
 #include "core/kv/change_finder.h"
-#include "core/kv/part_limits.h"
+#include "core/kv/range.h"
 #include "core/kv/readable.h"
 #include "core/kv/state_machine.h"
 #include "core/kv/version_index.h"

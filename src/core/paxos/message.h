@@ -76,7 +76,7 @@ struct Heartbeat {
   Hash digest = {};      ///< Of the sender's durable file of that checkpoint; zeros: it has none.
   bool taking = false;   ///< The sender still writes that file.
   bool reserve =
-      false;        ///< Its disk is full, but the reserve has room (core/replica/disk_space.h).
+      false;        ///< Its disk is full, but the reserve has room (core/replica/disks.h).
   Slot kept = 0;    ///< The size of the last head that the sender has durably kept; 0: none.
   Micros wall = 0;  ///< The sender's time of day.
   // The tests of links (core/replica/stuck_links.h).

@@ -1,5 +1,5 @@
 #pragma once
-// Decides which client requests a cluster with full disks still accepts (disk_space.h).
+// Decides which client requests a cluster with full disks still accepts (disks.h).
 
 #include "base/common/block.h"
 #include "core/kv/state_machine.h"

@@ -7,8 +7,7 @@
 #include <exception>
 #include <utility>
 
-#include "net/http/http1.h"
-#include "net/http/http2.h"
+#include "net/http/protocol.h"
 #include "net/wire/local_user.h"
 
 namespace cairn::net::http {

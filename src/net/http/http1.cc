@@ -1,4 +1,4 @@
-#include "net/http/http1.h"
+#include "net/http/protocol.h"
 
 // Beast 1.74 asserts on valid input: a body without chunks whose end arrives in two packets.
 #define BOOST_DISABLE_ASSERTS

@@ -1,5 +1,3 @@
-#include "net/http/http2.h"
-
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
@@ -9,6 +7,8 @@
 #include <new>
 #include <utility>
 #include <vector>
+
+#include "net/http/protocol.h"
 
 namespace cairn::net::http {
 namespace {

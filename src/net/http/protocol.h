@@ -3,10 +3,12 @@
 // never touches the socket.
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "base/common/types.h"
+#include "net/http/stream.h"
 
 namespace cairn::net::http {
 
@@ -39,5 +41,15 @@ class Protocol {
   /// Like Drain, but a request that is already in flight is either served or safe to retry.
   virtual void AnnounceClose() { Drain(); }
 };
+
+// HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served in order.
+
+/// `client` must outlive the returned protocol.
+[[nodiscard]] std::unique_ptr<Protocol> NewHttp1(ClientContext* client);
+
+// HTTP/2 (RFC 9113), framed by nghttp2. An error in one stream ends only that stream.
+
+/// `client` must outlive the returned protocol.
+[[nodiscard]] std::unique_ptr<Protocol> NewHttp2(ClientContext* client);
 
 }  // namespace cairn::net::http

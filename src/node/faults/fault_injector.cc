@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <string>
 #include <thread>
 #include <utility>
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
+#include "node/faults/call_description.h"
 
 namespace cairn::node {
 namespace {
@@ -27,6 +29,22 @@ std::string DescribeHeldKind(HeldKind kind) {
 }
 
 }  // namespace
+
+void WriteCountdown::Count(std::span<const BlockPtr> blocks) {
+  for (const BlockPtr& block : blocks) {
+    for (const Request& request : block->requests) {
+      if (expired()) {
+        return;
+      }
+      const std::string write = DescribeWrite(request, "").name();
+      if (!write.empty() && seen_.emplace(request.client, request.sequence).second) {
+        // Bypasses the log, which may drop a line or still have it queued at the crash.
+        const std::string line = fmt::format("client write {}: {}\n", seen_.size(), write);
+        [[maybe_unused]] const ssize_t written = ::write(STDOUT_FILENO, line.data(), line.size());
+      }
+    }
+  }
+}
 
 FaultInjector::FaultInjector(net::PeerNetwork* peers, ports::ClientPort* port,
                              std::function<void(std::span<const replica::Outbound>)> on_send)

@@ -4,19 +4,39 @@
 // violates a consensus rule: messages are late or lost, a disk is slow, full or gone, or a process
 // dies. Commands end the lasting faults, and so does the end of the process.
 
+#include <cstdint>
 #include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/call.h"
+#include "base/common/block.h"
 #include "net/peers/peer_network.h"
 #include "node/faults/message_delayer.h"
-#include "node/faults/write_countdown.h"
 #include "node/ports/client_port.h"
 
 namespace cairn::node {
+
+/// WriteCountdown counts client writes up to the one at which an injected crash happens, and prints
+/// each with its number. The cluster's own records, lease expiries, read-only transactions and
+/// retransmissions do not count.
+class WriteCountdown {
+ public:
+  /// Bounds the memory for recognizing retransmissions.
+  static constexpr std::uint32_t kMaxWrites = 1'000'000;
+
+  explicit WriteCountdown(std::uint32_t writes = 0) : writes_(writes) {}
+
+  void Count(std::span<const BlockPtr> blocks);
+  [[nodiscard]] bool expired() const { return seen_.size() == writes_; }
+
+ private:
+  std::uint32_t writes_;
+  std::set<std::pair<ClientId, Sequence>> seen_;
+};
 
 class FaultInjector {
  public:

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/common/types.h"
-#include "core/replica/disk_space.h"
+#include "core/replica/disks.h"
 
 namespace cairn::node {
 

@@ -4,6 +4,8 @@
 
 #include <functional>
 
+#include "core/replica/replica.h"
+#include "net/peers/peer_network.h"
 #include "node/observe/condition_logger.h"
 #include "node/observe/member_logger.h"
 #include "node/observe/recovery_report.h"
@@ -35,5 +37,11 @@ class EventLog {
   ConditionLogger condition_;
   ReplicaEventLogger replica_events_;
 };
+
+// Reports the peers whose messages the replica rejects (core/replica/fencing/rejection_log.h).
+
+/// Logs the reason and advice for each newly rejected peer, and notifies the peers that were
+/// replaced. Call it once per tick.
+void ReportRejectedSenders(replica::Replica* replica, net::PeerNetwork* peers);
 
 }  // namespace cairn::node

@@ -11,7 +11,7 @@
 #include "base/common/status.h"
 #include "base/common/types.h"
 #include "base/text/prometheus.h"
-#include "core/engine/request_kind.h"
+#include "core/engine/clients.h"
 
 namespace cairn::node {
 

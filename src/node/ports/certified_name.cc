@@ -1,6 +1,6 @@
 #include "node/ports/certified_name.h"
 
-#include "base/keys/node_name.h"
+#include "base/keys/key.h"
 #include "base/text/text.h"
 
 namespace cairn::ports {

@@ -1,5 +1,3 @@
-#include "node/ports/etcd/keep_alives.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -10,6 +8,7 @@
 
 #include "api/lease.h"
 #include "api/ops/call.h"
+#include "node/ports/etcd/handlers.h"
 
 namespace cairn::ports::etcd {
 namespace {

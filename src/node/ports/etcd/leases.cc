@@ -1,5 +1,3 @@
-#include "node/ports/etcd/leases.h"
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -7,6 +5,7 @@
 #include "api/lease.h"
 #include "api/ops/scan.h"
 #include "base/system/clock.h"
+#include "node/ports/etcd/handlers.h"
 
 namespace cairn::ports::etcd {
 namespace {

@@ -1,5 +1,3 @@
-#include "node/ports/etcd/maintenance.h"
-
 #include <memory>
 
 #include "api/compaction.h"
@@ -8,6 +6,7 @@
 #include "api/ops/write.h"
 #include "base/common/coding.h"
 #include "core/chain/sha256.h"
+#include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/members.h"
 #include "node/ports/etcd/ranges.h"
 #include "node/ports/full_compaction.h"

@@ -2,11 +2,28 @@
 // Serves etcd's membership changes. Each handler resolves the node and its address, sends an
 // api::ManageCall to the leader, and responds with the new members. Errors match etcd's.
 
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
 #include "node/ports/etcd/job.h"
 #include "node/ports/etcd/rpc_status.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::ports::etcd {
+
+/// Parses the peer URLs with which etcd's clients give the address of a member.
+struct PeerUrl {
+  std::string host = {};  ///< In lower case, and without brackets.
+  std::uint16_t port = 0;
+
+  friend bool operator==(const PeerUrl&, const PeerUrl&) = default;
+};
+
+/// Parses "http://HOST:PORT", or returns nullopt if the port is missing or anything follows it.
+/// "https" is accepted but has no effect: the nodes' keys decide whether links are encrypted.
+[[nodiscard]] std::optional<PeerUrl> ParsePeerUrl(std::string_view url);
 
 /// Adds the node that has the peer URL in this node's cluster file. If there is none and the
 /// cluster has no keys, the new member gets the lowest free id.

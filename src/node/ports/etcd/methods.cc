@@ -6,16 +6,12 @@
 #include <span>
 #include <utility>
 
-#include "node/ports/etcd/keep_alives.h"
-#include "node/ports/etcd/leases.h"
+#include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/locks.h"
-#include "node/ports/etcd/maintenance.h"
 #include "node/ports/etcd/member_changes.h"
 #include "node/ports/etcd/members.h"
 #include "node/ports/etcd/probes.h"
 #include "node/ports/etcd/ranges.h"
-#include "node/ports/etcd/snapshot_call.h"
-#include "node/ports/etcd/writes.h"
 
 namespace cairn::ports::etcd {
 namespace {

@@ -2,28 +2,79 @@
 // PortState is what all calls at an etcd port share: access to the node, the configuration, and the
 // resource limits. Use it only on the port's thread.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/common/members.h"
+#include "base/common/types.h"
 #include "base/system/worker.h"
 #include "core/engine/budget.h"
 #include "node/ports/etcd/call_metrics.h"
+#include "node/ports/etcd/channel.h"
 #include "node/ports/etcd/concurrency_limiter.h"
 #include "node/ports/etcd/lock_waiters.h"
 #include "node/ports/etcd/rpc_status.h"
-#include "node/ports/etcd/stream_limiter.h"
-#include "node/ports/etcd/watch_pacer.h"
 #include "node/ports/task.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::ports::etcd {
+
+/// WatchPacer limits the rate of watch messages at a port. A message costs the node and the client
+/// more than the events in it. So under load each watch gets fewer messages with more events in
+/// each, and the writes that cause them keep their speed.
+class WatchPacer {
+ public:
+  /// Records a sent message. Returns how long its watch must wait before the next message.
+  Micros RecordMessage(Micros now) {
+    next_send_time_ = std::max(next_send_time_, now) + kMessageInterval;
+    const Micros wait = next_send_time_ - now;
+    return wait <= kBurstAllowance ? 0
+           : wait <= kWakeInterval ? wait
+                                   : wait - next_send_time_ % kWakeInterval;
+  }
+
+ private:
+  /// 5,000 messages a second.
+  static constexpr Micros kMessageInterval = 200;
+  static constexpr Micros kBurstAllowance = 2'000;
+  /// Longer waits are rounded down to end at a multiple of this time, so that many watches share
+  /// one turn of the node's loop and one write to each socket.
+  static constexpr Micros kWakeInterval = 25'000;
+
+  Micros next_send_time_ = 0;
+};
+
+/// StreamLimiter gives each client a share (core/engine/budget.h) of the connections, streams and
+/// request bodies that long-lived calls hold. The HTTP server limits these too, but it does not know
+/// the clients, and never closes a connection with an open call. Use it only on the port's thread.
+class StreamLimiter {
+ public:
+  explicit StreamLimiter(std::size_t max_connections);
+
+  /// Counts a call until the last copy of the result is destroyed, which may outlive this object.
+  /// Returns null if the client has used up its share. Anonymous calls are never rejected.
+  [[nodiscard]] std::shared_ptr<void> Acquire(const Channel::Context& call);
+
+ private:
+  struct Budgets {
+    engine::Budget connections;
+    engine::Budget streams;
+    engine::Budget body_bytes;
+    // The number of open calls, by client name and connection.
+    std::map<std::pair<std::string, const void*>, std::size_t> calls = {};
+  };
+  std::shared_ptr<Budgets> budgets_;
+};
 
 /// The default of etcd's --max-request-bytes.
 inline constexpr std::size_t kEtcdMaxRequestBytes = std::size_t{1536} * 1024;

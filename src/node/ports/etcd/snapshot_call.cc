@@ -1,5 +1,3 @@
-#include "node/ports/etcd/snapshot_call.h"
-
 #include <functional>
 #include <new>
 #include <optional>
@@ -9,6 +7,7 @@
 #include "api/ops/call.h"
 #include "api/ops/scan.h"
 #include "base/common/return_if_error.h"
+#include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/members.h"
 #include "node/ports/etcd/snapshot_file.h"
 

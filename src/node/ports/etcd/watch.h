@@ -22,7 +22,7 @@ namespace cairn::ports::etcd {
 struct Watch {
   enum class State : std::uint8_t {
     kReading,
-    kPaced,      ///< Waits for the pacer (watch_pacer.h).
+    kPaced,      ///< Waits for the pacer (port_state.h).
     kAtBarrier,  ///< Waits until the stream has reported progress.
     kBlocked,    ///< Waits until the client has capacity.
   };

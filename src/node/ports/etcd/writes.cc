@@ -1,5 +1,3 @@
-#include "node/ports/etcd/writes.h"
-
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -10,6 +8,7 @@
 #include "api/ops/transact.h"
 #include "api/transaction.h"
 #include "base/common/limits.h"
+#include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/ranges.h"
 #include "node/ports/etcd/response_builder.h"
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "cli/load/random_bytes.h"
+#include "cli/load/workload.h"
 
 namespace zookeeper_load {
 namespace {

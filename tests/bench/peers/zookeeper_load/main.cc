@@ -21,7 +21,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "cli/load/random_bytes.h"
+#include "cli/load/workload.h"
 #include "load.h"
 #include "options.h"
 #include "session.h"

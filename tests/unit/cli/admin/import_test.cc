@@ -1,9 +1,8 @@
-#include "cli/admin/import.h"
-
 #include <gtest/gtest.h>
 
 #include <filesystem>
 
+#include "cli/admin/admin_commands.h"
 #include "tests/unit/cli/offline/export_sample.h"
 #include "unit/cli/command_fixture.h"
 

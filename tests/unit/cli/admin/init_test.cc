@@ -1,11 +1,10 @@
-#include "cli/admin/init.h"
-
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
 #include <filesystem>
 #include <sstream>
 
+#include "cli/admin/admin_commands.h"
 #include "config/cluster.h"
 #include "config/own_key.h"
 #include "tests/unit/storage/temp_directory.h"

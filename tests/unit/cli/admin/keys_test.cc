@@ -1,10 +1,9 @@
-#include "cli/admin/keys.h"
-
 #include <gtest/gtest.h>
 
 #include <sstream>
 
 #include "base/keys/key_file.h"
+#include "cli/admin/admin_commands.h"
 #include "tests/unit/storage/temp_directory.h"
 
 namespace cairn::cli {

@@ -1,9 +1,8 @@
-#include "cli/admin/member.h"
-
 #include <gtest/gtest.h>
 
 #include <fstream>
 
+#include "cli/admin/admin_commands.h"
 #include "tests/unit/base/common/contains.h"
 #include "unit/cli/command_fixture.h"
 #include "unit/client/fake_members.h"

@@ -1,9 +1,8 @@
-#include "cli/admin/restore.h"
-
 #include <gtest/gtest.h>
 
 #include <filesystem>
 
+#include "cli/admin/admin_commands.h"
 #include "unit/cli/command_fixture.h"
 
 namespace cairn::cli {

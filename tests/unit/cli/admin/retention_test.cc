@@ -1,8 +1,7 @@
-#include "cli/admin/retention.h"
-
 #include <gtest/gtest.h>
 
 #include "base/text/json.h"
+#include "cli/admin/admin_commands.h"
 #include "unit/cli/command_fixture.h"
 
 namespace cairn::cli {

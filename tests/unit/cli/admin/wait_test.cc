@@ -1,9 +1,8 @@
-#include "cli/admin/wait.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
 
+#include "cli/admin/admin_commands.h"
 #include "unit/cli/command_fixture.h"
 
 namespace cairn::cli {

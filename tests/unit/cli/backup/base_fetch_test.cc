@@ -1,8 +1,7 @@
-#include "cli/backup/base_fetch.h"
-
 #include <gtest/gtest.h>
 
 #include "base/common/coding.h"
+#include "cli/backup/item_fetcher.h"
 #include "tests/unit/formats/backup/backup_stage.h"
 #include "unit/client/fake_cluster.h"
 

@@ -1,10 +1,9 @@
-#include "cli/backup/block_fetcher.h"
-
 #include <gtest/gtest.h>
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
 #include "cli/backup/backup_nodes.h"
+#include "cli/backup/item_fetcher.h"
 #include "core/chain/block_format.h"
 #include "unit/client/fake_cluster.h"
 

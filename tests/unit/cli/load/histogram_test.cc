@@ -1,10 +1,10 @@
-#include "cli/load/histogram.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
 #include <vector>
+
+#include "cli/load/load_result.h"
 
 namespace cairn::load {
 namespace {

@@ -1,9 +1,8 @@
 // What only HTTP/2 has (RFC 9113): streams that share a connection, streamed bodies and pings.
 
-#include "net/http/http2.h"
-
 #include <gtest/gtest.h>
 
+#include "net/http/protocol.h"
 #include "tests/unit/net/http/served.h"
 
 namespace cairn::net::http::testing {

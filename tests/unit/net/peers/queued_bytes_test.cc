@@ -1,8 +1,8 @@
-#include "net/peers/queued_bytes.h"
-
 #include <gtest/gtest.h>
 
 #include <utility>
+
+#include "net/peers/dealer.h"
 
 namespace cairn::net {
 namespace {

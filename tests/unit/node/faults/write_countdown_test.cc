@@ -1,8 +1,7 @@
-#include "node/faults/write_countdown.h"
-
 #include <gtest/gtest.h>
 
 #include "api/transaction_format.h"
+#include "node/faults/fault_injector.h"
 
 namespace cairn::node {
 namespace {

@@ -1,8 +1,7 @@
-#include "node/start/startup_port.h"
-
 #include <gtest/gtest.h>
 
 #include "client/client.h"
+#include "node/start/join.h"
 #include "tests/unit/node/fixture.h"
 
 namespace cairn::start {

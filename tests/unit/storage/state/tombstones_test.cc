@@ -5,7 +5,7 @@
 #include <random>
 #include <thread>
 
-#include "core/kv/part_limits.h"
+#include "core/kv/range.h"
 #include "core/kv/store.h"
 #include "core/kv/table_rows.h"
 #include "rocksdb/perf_context.h"

@@ -1,5 +1,3 @@
-#include "node/ports/etcd/keep_alives.h"
-
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "base/text/json.h"
+#include "node/ports/etcd/handlers.h"
 #include "tests/unit/net/grpc/grpc_client.h"
 #include "tests/unit/net/http/test_client.h"
 #include "tests/unit/node/ports/etcd/open_door.h"

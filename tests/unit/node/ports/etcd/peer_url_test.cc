@@ -1,6 +1,6 @@
-#include "node/ports/etcd/peer_url.h"
-
 #include <gtest/gtest.h>
+
+#include "node/ports/etcd/member_changes.h"
 
 namespace cairn::ports::etcd {
 namespace {

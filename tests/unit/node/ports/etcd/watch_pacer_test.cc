@@ -1,10 +1,10 @@
-#include "node/ports/etcd/watch_pacer.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 #include <vector>
+
+#include "node/ports/etcd/port_state.h"
 
 namespace cairn::ports::etcd {
 namespace {

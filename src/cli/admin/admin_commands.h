@@ -1,0 +1,52 @@
+#pragma once
+// The commands that administer a cluster. Each has its own source file in this folder.
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <optional>
+
+#include "api/permission.h"
+#include "base/common/types.h"
+#include "cli/command.h"
+#include "cli/streams.h"
+
+namespace cairn::cli {
+
+/// `cairn init`: writes the cluster file and the keys of a new cluster.
+void AddInit(CLI::App* parent, int* exit_code, const Streams& streams);
+
+/// `cairn import`: creates the data directories of a new cluster from an export or an etcd snapshot.
+void AddImport(CLI::App* parent, int* exit_code, const Streams& streams);
+
+/// `cairn restore FILE… --out DIR`: creates the data directories of a whole cluster from a backup
+/// (cli/offline/new_cluster.h). It needs no running node and changes no existing file.
+void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams);
+/// Adds the option --bump-revision, which `restore` and `recover` share.
+void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump);
+
+// `cairn keys`: creates, shows and reloads the keys of nodes and clients (base/keys/key_file.h).
+
+/// Adds the command and its subcommands. The pointers must stay valid until parsing ends.
+void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams streams);
+
+// `cairn keys certs`: creates a certificate authority and TLS certificates for nodes and clients
+// (config/issue_certificates.h).
+
+/// Adds the subcommand to `cairn keys`. The pointers must stay valid until parsing ends.
+void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
+/// Adds the options that fill the prefix lists in `limits`. Each requires the option `client`.
+void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client);
+
+/// `cairn member`: the subcommands that list and change the members and their roles.
+void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context);
+
+/// `cairn retain` sets which blocks the cluster keeps, and `cairn prune` deletes old blocks at once.
+void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context);
+
+/// `cairn upgrade`: raises the cluster version to a given one, or to the newest that is supported.
+void AddUpgrade(CLI::App* parent, const std::shared_ptr<Context>& context);
+
+/// `cairn wait`: blocks until the cluster is in a given state (wait_conditions.h).
+void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context);
+
+}  // namespace cairn::cli
