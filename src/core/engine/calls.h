@@ -1,8 +1,8 @@
 #pragma once
 // Routes each client call and sends its reply. Writes, gets, leases and admin commands go to the
-// replica. Reads serves ranges, Watches serves watches, and the host serves calls about the node
-// and its files. All calls but writes and most linearizable gets are first deferred at their port,
-// and are served at the end of a turn when there is capacity for a reply.
+// replica. Reads serves ranges, Watches serves watches, and Hooks::serve handles calls about the
+// node and its files. All calls but writes and most linearizable gets are first deferred
+// (clients.h), and are served at the end of a turn when there is capacity for a reply.
 
 #include <functional>
 #include <map>

@@ -16,15 +16,15 @@
 
 namespace cairn::engine {
 
-/// The kinds of calls that the replica answers, as the metrics distinguish them.
+/// Classifies the calls that the replica answers, for metrics. Admin commands count as kRead.
 enum class RequestKind : std::uint8_t { kWrite, kRead, kLease, kLast = kLease };
 
 struct CollectedChanges;
 
 /// Identifies where a reply goes. Only the implementation of Clients interprets the fields.
 struct ReturnAddress {
-  std::size_t port =
-      0;  ///< The index of the port at which the call arrived (node/ports/client_ports.h).
+  /// The index of the port at which the call arrived (node/ports/client_ports.h).
+  std::size_t port = 0;
   std::uint64_t connection = 0;
   std::uint64_t call_id = 0;
   bool delimited = false;          ///< The client's socket needs an empty frame before the reply.

@@ -46,8 +46,9 @@ class Storage {
   /// Closes the table and sets it aside, so that the next OpenIndex returns an empty table.
   virtual Status DiscardIndex() = 0;
   virtual void DeferIndexCompactions(bool defer) = 0;
-  /// Both free disk space in the background, while IsIndexBusy. DeleteIndex closes the table.
+  /// Frees the space of swept rows in the background, while IsIndexBusy is true.
   virtual void ShrinkIndex() = 0;
+  /// Closes the table, and deletes it in the background while IsIndexBusy is true.
   virtual void DeleteIndex() = 0;
   [[nodiscard]] virtual bool IsIndexBusy() const = 0;
 };

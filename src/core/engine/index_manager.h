@@ -4,9 +4,9 @@
 //
 // Recent changes need no index, so the index is opened only when a call needs it, or when the node
 // is idle after a client has read the history. It then grows while the node is idle, and at full
-// speed while a call waits. When the base moves, an index above the base is swept. An index below
-// the base is seeded from the checkpoint if calls have needed it recently. Otherwise it is deleted,
-// as is an index that is not open.
+// speed while a call waits. When the base moves, an index that has passed the base is swept: its
+// obsolete rows are deleted. An index below the base is seeded from the checkpoint if calls have
+// needed it recently. Otherwise it is deleted, as is an index that is not open.
 
 #include <vector>
 

@@ -52,7 +52,7 @@ class LaggingWatches {
   [[nodiscard]] std::size_t size() const { return watches_.size(); }
 
  private:
-  /// A revision, and an offset into the changes of the next revision (api::RangePart::place).
+  /// A revision, and an offset into the next revision's changes (api::RangePart::change_offset).
   using Position = std::pair<Revision, std::uint32_t>;
   struct LaggingWatch {
     InboundCall call;

@@ -1,8 +1,8 @@
 #pragma once
 // Serves ranges, read-only transactions and the versions of a key from this node's own data.
 //
-// A linearizable read first gets a read point, which costs a quorum round (R9), and waits until the
-// node has applied that slot. A read at a revision uses the cheapest source that has the revision:
+// A linearizable read first gets a read point (Raft's read index) by a quorum round (R9), and waits
+// until the node has applied that slot. A read at a revision uses the cheapest source that has it:
 // the current state, a cached snapshot, the undo log (core/kv/undo_log.h) or the version index.
 
 #include <map>

@@ -25,9 +25,9 @@ namespace cairn::replica {
 
 class ClientRequests {
  public:
-  /// `core` and `disks` are not owned. `situation` explains why a request can't be served now.
-  /// `is_suspected` returns true while a peer suspects this node's disk, in which case the node
-  /// must not confirm reads (R7).
+  /// `core` and `disks` are not owned. `condition` explains why a request can't be served now.
+  /// `is_suspected` returns true while a peer suspects that this node's disk is stale, in which
+  /// case the node must not confirm reads (R7).
   ClientRequests(
       Core& core, const Disks& disks, std::function<api::NodeCondition()> situation,
       std::function<bool()> is_suspected = [] { return false; })
@@ -36,10 +36,12 @@ class ClientRequests {
         situation_(std::move(situation)),
         is_suspected_(std::move(is_suspected)) {}
 
-  // At the node to which the client is connected. Each request needs a new token.
+  // At the node to which the client is connected. Each request needs a new token, which identifies
+  // its answer in Effects::answers.
 
   void Submit(Token token, Request request);
   void Read(Token token, std::string key, const Author& author);
+  /// Asks for the slot that this node must apply before a local read is linearizable.
   void FindReadPoint(Token token, const Author& author);
   /// The answer's value holds the encoded leases (api/lease.h).
   void AskLease(Token token, const api::LeaseCall& lease, const Author& author);
@@ -61,8 +63,9 @@ class ClientRequests {
   void OnForwardRead(NodeId from, Incarnation incarnation, const ForwardRead& forward);
   /// Returns the requests that are not in a block to the nodes that sent them.
   void OnStopLeading();
-  /// These refuse the queued writes that may not use the reserve, or all reads, with kFull.
+  /// Answers kFull to the queued writes that may not use the disk reserve (disks.h).
   void RefuseWritesOnFullDisks();
+  /// Answers kFull to all waiting reads.
   void RefuseReadsOnFullDisks();
 
   [[nodiscard]] bool HasQueuedWrites() const { return proposals_.queued(); }
@@ -85,6 +88,7 @@ class ClientRequests {
   /// the handler returns its answer or the call expires.
   void ServeAdminCalls(
       const std::function<std::optional<api::Answer>(const Reads::Pending&)>& handler);
+  /// Sets how many bytes of read answers the node may still be sent. The default is no limit.
   void SetAnswerCapacity(NodeId node, std::size_t bytes) { answer_capacity_[node] = bytes; }
 
   [[nodiscard]] LeaseTimes& lease_times() { return lease_times_; }
@@ -95,6 +99,7 @@ class ClientRequests {
   /// Starts the timers of new leases. A leader also queues a revoke for each expired lease.
   void PollLeases();
 
+  /// Call it whenever the replica's clock moves.
   void Advance() {
     batch_delay_.Advance(core_.now);
     lease_times_.Advance();

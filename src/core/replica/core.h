@@ -1,7 +1,10 @@
 #pragma once
 // The state that all parts of a replica share: the node's identity, log and state machine, its view
 // of the peers, its role, the clocks, and the pending Effects. Replica owns the Core, and its parts
-// (ClientRequests, Learner, Disks and others) hold references to it.
+// (ClientRequests, StateTransfer, Disks and others) hold references to it.
+//
+// The "driver" is the node or simulator that does the replica's I/O (effects.h). Labels such as R7,
+// M3, P2 and C3 name the rules in docs/internals/consensus.md.
 
 #include <algorithm>
 #include <optional>
@@ -23,12 +26,12 @@ namespace cairn::replica {
 /// Why a replica has stopped. A stopped replica does nothing more, and the node must restart.
 struct ExitReason {
   enum class Kind {
-    /// P4: Effects::write has a new base. The driver commits it before the restart.
+    /// Effects::write installs a new base (P4). The driver commits it before the restart.
     kInstalled,
-    /// P2: this node's digest at `slot` differs from the quorum's. The driver quarantines the
+    /// This node's checkpoint at `slot` differs from the quorum's (P2). The driver quarantines the
     /// state, all other derived data, and then that checkpoint file. The next run replays and
-    /// fetches the agreed file. S2 and C3: a majority has another answer or digest; `slot` is then
-    /// 0, and no file is replaced.
+    /// fetches the agreed file. If a majority contradicts a statement (S2 in statements.h) or a
+    /// state digest (C3) instead, `slot` is 0 and no file is replaced.
     kWrongState,
     /// R7: a peer has confirmed that the data directory is an old copy. The node must start over as
     /// a new incarnation.

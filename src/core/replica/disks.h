@@ -1,5 +1,10 @@
 #pragma once
-// Tracks which nodes' disks are full, and decides what this node may still write (disks.h).
+// Decides what a node may still write when disks are full (Disks) or slow (Backpressure).
+//
+// A node refuses new blocks long before its disk is really full, and keeps the rest as a reserve.
+// If the disks of a majority are full, no leader seals writes, but blocks in flight are finished
+// from the reserve, because reads wait for them (R9). The reserve also holds whatever frees space:
+// deletes, lease revokes, compactions, pruning and member changes.
 
 #include <cstdint>
 #include <utility>
@@ -9,18 +14,14 @@
 
 namespace cairn::replica {
 
-/// The levels of free disk space. A node refuses new blocks long before its disk is really full, and
-/// keeps the rest as a reserve. If the disks of a majority are full, no leader seals writes, but
-/// blocks in flight are finished from the reserve, because reads wait for them (R9). The reserve
-/// also holds whatever frees space: deletes, lease revokes, compactions, pruning and member changes.
 enum class DiskSpace : std::uint8_t {
   kAvailable,    ///< Anything may be written.
-  kReserveOnly,  ///< Only blocks that a full majority needs in order to finish or to free space.
+  kReserveOnly,  ///< Only blocks that a cluster with full disks needs to finish or free space.
   kExhausted,    ///< No blocks; only promises and other data that does not grow.
 };
 
-/// Throttles writes when the disk's background work falls behind, so that the event loop never waits
-/// for a flush or a compaction. Heartbeats and promises continue meanwhile.
+/// Throttles writes when the disk's background work falls behind, so that the event loop never
+/// waits for a flush or a compaction. Heartbeats and promises continue meanwhile.
 ///
 ///   the state's writer is behind   the node applies no block
 ///   too many blocks are unapplied  a leader seals no block; a follower accepts and fetches none
@@ -99,6 +100,7 @@ class Disks {
   [[nodiscard]] bool MajorityHasFreeSpace() const { return MajorityHasSpace(false); }
   /// Whether a majority has free space if reserves are counted.
   [[nodiscard]] bool MajorityHasReserve() const { return MajorityHasSpace(true); }
+  /// Whether ordinary writes are allowed: a majority has free space, or no known disk is full.
   [[nodiscard]] bool HasSpaceForWrites() const;
   /// Returns the ids of the full disks among this node and the connected voters, ascending.
   [[nodiscard]] std::vector<NodeId> FullNodes() const;

@@ -35,8 +35,8 @@ struct Options {
   bool was_member = false;
   bool is_joining = false;    ///< The node has just found that cluster. Affects only its status.
   SignerKey signer_key = {};  ///< This incarnation's key for signing heads; zeros if none.
-  ClusterVersion supported_version =
-      kNewestVersion;  ///< The newest cluster version this node can run.
+  /// The newest cluster version that this node can run.
+  ClusterVersion supported_version = kNewestVersion;
   /// The minimum cluster version. Only tests lower it, to create the chains of older releases.
   ClusterVersion floor = kFloorVersion;
   /// Applying pauses after a turn has deleted this many keys (core/kv/key_budget.h); not 0.

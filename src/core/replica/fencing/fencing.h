@@ -37,7 +37,9 @@ class Fencing {
   [[nodiscard]] Verdict Check(const Inbound& inbound);
   /// While peers report this incarnation as replaced, asks them whether it may rejoin.
   void Tick();
+  /// Answers a peer's query whether this node has evidence that the peer's disk is stale.
   void OnAskMemory(NodeId from, const AskMemory& ask);
+  /// Handles the reply to such a query, and stops the replica if it confirms a stale disk.
   void OnTellMemory(NodeId from, const TellMemory& reply);
 
   /// Records a peer's notice that the chain has replaced this node's incarnation. The notice may be

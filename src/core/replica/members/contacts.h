@@ -18,8 +18,8 @@ struct Contacts {
   Members members = {};
   /// The nodes to dial, ascending and without this node. Only id and address are set. The address
   /// comes from the table, or else from the cluster file; a guest may have none. The network admits
-  /// their keys, and the file's keys unless members.IsRetiredKey. It must also deliver the messages of
-  /// other admitted nodes, which may be guests.
+  /// their keys, and the file's keys unless members.IsRetiredKey. It must also deliver the messages
+  /// of other admitted nodes, which may be guests.
   std::vector<Member> peers = {};
   /// New addresses or keys that an undecided block gives to peers. The network dials and admits
   /// these too: the block may be decided, and the only node that knew so may be gone.

@@ -21,10 +21,10 @@ namespace cairn::replica {
 [[nodiscard]] bool HasUnappliedSignerList(const Core& core);
 /// Returns the kIdentify request, or nullopt if acceptors would refuse it in the next block.
 [[nodiscard]] std::optional<Request> IfAcceptable(const Core& core, Request request);
-/// Builds a version 2 list of these signers. Returns nullopt if acceptors would refuse it.
+/// Builds a list that updates the `named` signers. Returns nullopt if acceptors would refuse it.
 [[nodiscard]] std::optional<Request> TryMakeIdentifyRequest(const Core& core, const Signers& named);
-/// M3: builds a version 3 list of the `voters` whose keys this node knows. Returns nullopt if the
-/// applied list has the same nodes, the chain names no signers, or acceptors would refuse it.
+/// M3: builds a list that replaces all signers by the `voters` whose keys this node knows. Returns
+/// nullopt if the set of nodes is unchanged, no signers exist yet, or acceptors would refuse it.
 [[nodiscard]] std::optional<Request> TryMakeRegroupRequest(const Core& core,
                                                            const Incarnations& voters);
 

@@ -61,7 +61,8 @@ class Heads {
   [[nodiscard]] const std::map<NodeId, std::string>& forks() const { return forks_; }
   /// Has a value while the cluster serves, but too few nodes have keys that verifiers know.
   [[nodiscard]] const std::optional<api::LostProofs>& lost_proofs() const { return lost_proofs_; }
-  /// Handles `cairn key recover`. Has an effect only at a leader, if proofs are lost or long.
+  /// Handles `cairn key recover` at a leader: requests a recovery if lost_proofs() has a value, and
+  /// a renewal (core/chain/recovery.h) if AreProofsLong(). Does nothing at other nodes.
   void RequestRecovery();
   [[nodiscard]] bool recovery_requested() const { return recovery_requested_; }
   [[nodiscard]] bool renewal_requested() const { return renewal_requested_; }

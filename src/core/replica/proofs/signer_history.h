@@ -21,7 +21,7 @@
 namespace cairn::replica {
 
 /// Reads the chain's signer lists up to the list at slot `last`, which is 0 if there is none. If
-/// `read` returns null for a block, the result has only that block's slot, in `missing`.
+/// `read` returns null for a block, the result has only that block's slot, in `unreadable_slot`.
 [[nodiscard]] KnownHeads ReadSigners(Slot last, const std::function<BlockPtr(Slot)>& read);
 
 class SignerHistory {

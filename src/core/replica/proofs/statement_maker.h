@@ -53,6 +53,7 @@ class StatementMaker {
  public:
   enum class Progress : std::uint8_t { kDone, kMore, kWaiting };
 
+  /// With `keeps_values`, the result also has the values, of which the statement has only hashes.
   StatementMaker(chain::Head head, chain::Question question, bool keeps_values);
 
   /// Does a bounded amount of work. After an error, there is no statement.

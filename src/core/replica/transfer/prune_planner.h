@@ -25,8 +25,8 @@ namespace cairn::replica {
 struct CheckpointVotes {
   Hash digest = {};          ///< The digest that most voters report.
   std::size_t matching = 0;  ///< Voters that have a file with that digest.
-  std::size_t in_progress =
-      0;                   ///< Voters that are writing the file, or have yet to apply its block.
+  /// Voters that are writing the file, or have yet to apply its block.
+  std::size_t in_progress = 0;
   std::size_t failed = 0;  ///< Voters that have passed the block without a file.
   std::size_t absent = 0;  ///< Voters that are disconnected, fenced, or too full to take the block.
   std::size_t quorum = 0;
@@ -36,7 +36,8 @@ struct CheckpointVotes {
   [[nodiscard]] bool MayAgree() const { return matching + in_progress >= quorum; }
 };
 
-/// `digest` and `taking` are this node's own report. Requires: a checkpoint is pending.
+/// `digest` (zeros without a file) and `taking` (still writing it) are this node's own report.
+/// Requires: a checkpoint is pending.
 [[nodiscard]] CheckpointVotes CountCheckpointVotes(const Core& core, const Hash& digest,
                                                    bool taking);
 
