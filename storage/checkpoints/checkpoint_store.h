@@ -61,9 +61,9 @@ class CheckpointStore {
   /// Returns the total size of the files above the base.
   [[nodiscard]] std::uint64_t bytes() const;
 
-  /// Runs any step but kMend on the calling thread, and may block for long. Returns the block at
-  /// the file's slot after kFinish, otherwise null. An error drops the file, and its remaining
-  /// steps do nothing. Don't use both Execute and Post on one store.
+  /// Runs a step on the calling thread, and may block for long. A repair (kMend) requires Post.
+  /// Returns the block at the file's slot after kFinish, otherwise null. An error drops the file,
+  /// and its remaining steps do nothing. Don't use both Execute and Post on one store.
   Result<BlockPtr> Execute(const replica::FileStep& step,
                            const CheckpointProgress& on_progress = {});
   /// Queues a step for a worker. kBegin and kDrop cancel the previous fetch without an outcome.

@@ -13,9 +13,9 @@
 
 namespace cairn::storage {
 
-/// Opens the ledger's base file, if it has one, and lets the ledger read the blocks in `base`, also
-/// after later moves. If `verify` is set, reads the whole file first. Returns kIntegrity if the
-/// file is missing or damaged, or if its last block differs from the ledger's; otherwise kOther.
+/// Opens the ledger's base file, if any, and lets the ledger read the blocks in `base`, also after
+/// later moves. If `verify` is set, reads the whole file first. Returns kIntegrity if the file is
+/// missing or damaged or its last block differs from the ledger's, and kOther after an I/O error.
 [[nodiscard]] Status OpenBase(const std::string& directory, Ledger* ledger,
                               const std::shared_ptr<BaseFile>& base, bool verify);
 

@@ -1,7 +1,8 @@
 #pragma once
 // Handles a damaged part of a data directory, so that the next start repairs or rebuilds it.
 //
-// A state is wrong if its checkpoint's digest differs from the one in the chain (P2). To repair it:
+// A state is wrong if its checkpoint's digest differs from the one in the chain (P2 in
+// docs/internals/consensus.md). To repair it:
 //
 //   1 rename the state to `state.wrong`, and write the slot to the marker file `wrong-state`
 //   2 quarantine the version index, delete the history tree, and quarantine `state.wrong`
@@ -11,8 +12,8 @@
 //
 // The rename is atomic and needs no free space. After it, no start serves the wrong state, and each
 // start finishes step 2. A crash before the end of step 3 leaves the checkpoint, so the node finds
-// the difference again. If a proof revealed the difference (S2), the slot is 0, there is no
-// checkpoint or marker, and the repair ends after step 2.
+// the difference again. If a proof (S2) or a comparison of states (C3) revealed the difference, the
+// slot is 0, there is no checkpoint or marker, and the repair ends after step 2.
 
 #include <string>
 

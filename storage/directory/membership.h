@@ -11,8 +11,8 @@
 
 namespace cairn::storage {
 
-/// Returns true if only a formed cluster's ledger can have this head: block 1 is decided, or a
-/// later block exists, which a leader proposes only after block 1 is decided.
+/// Returns true if the ledger must belong to a formed cluster: block 1 is decided, or a later block
+/// exists, which a leader proposes only after block 1 is decided.
 [[nodiscard]] bool ProvesMembership(const replica::LedgerHead& head);
 
 /// Returns the absolute path of the guard, state/ or an entry of quarantine/ that proves the node's

@@ -5,7 +5,7 @@
 //   intact      the ledger is as it was last committed
 //   truncated   a power loss tore the last write: it is cut off the log, and nothing else changes,
 //               because that write was never reported to another node
-//   salvaged    the head is intact, but some blocks must be fetched from peers (salvage.h)
+//   salvaged    the head record is intact, but some blocks must be fetched from peers (salvage.h)
 //   discarded   the node's promises and accepted blocks are unknown: ledger and guard move to
 //               quarantine/, and a new ledger begins under a new incarnation, which has no vote
 //               until a block readmits it (R7)

@@ -63,7 +63,7 @@ class HistoryStore {
   /// Returns a reader for proofs (core/chain/merkle_path.h). It yields nothing for hashes that are
   /// not yet covered, dropped or damaged. The background thread rebuilds damaged hashes.
   [[nodiscard]] chain::SubtreeRootFn SubtreeReader() const;
-  /// Like Subtrees, but reads the entries of a level, for a checkpoint. Usable on any thread.
+  /// Like SubtreeReader, but reads the entries of a level, for a checkpoint. Usable on any thread.
   [[nodiscard]] chain::LevelReader LevelReader() const;
   /// Returns the tiles that are not dropped. The result reflects a new base within a second.
   [[nodiscard]] chain::KeptTiles kept_tiles() const;

@@ -1,7 +1,8 @@
 #pragma once
 // Reads what is left of a ledger, even if RocksDB can't open it. Each table and log is read as a
-// separate file, ignoring the manifest and the order of versions. So a block or the head may have
-// several candidates: the hash identifies the right block, and the commit counter the right head.
+// separate file, ignoring the manifest and the order of versions. So a block or the head (the
+// record of promise and tip, schema.h) may have several candidates: the hash identifies the right
+// block, and the commit counter the right head.
 
 #include <map>
 #include <memory>

@@ -2,11 +2,12 @@
 // Salvages a damaged ledger: builds a new one from everything that can still be read
 // (ledger_fragments.h) and verified, and moves the old one to quarantine/ unchanged.
 //
-// From the head down, each block must have the hash that the block above it names. So a block is
-// either right or missing, no matter which files are damaged or what a damaged manifest says. A
-// missing block becomes a hole, which other nodes fill. This is safe even for an undecided block:
-// the head fixes its hash, and the node does not vote until it has fetched that same block
-// (node/start/transfer_loop.h), and so again knows all that it had accepted.
+// The head (ledger/schema.h) records the promise and the tip's hash. From the tip down, each block
+// must have the hash that the block above it names. So a block is either right or missing, no
+// matter which files are damaged or what a damaged manifest says. A missing block becomes a hole,
+// which other nodes fill. This is safe even for an undecided block: the head fixes its hash, and
+// the node does not vote until it has fetched that same block (node/start/transfer_loop.h), and so
+// again knows all that it had accepted.
 //
 // The walk ends at the base. Pruned blocks are neither copied nor counted as missing.
 //

@@ -20,7 +20,7 @@ class FrozenState final : public kv::TableView {
     std::shared_ptr<const Overlay> active = nullptr;  ///< Null if the overlay was empty.
     Overlay::Mark mark = 0;
     std::shared_ptr<const Overlay> frozen = nullptr;
-    std::uint64_t generation = 0;                 ///< The state's, once both overlays are frozen.
+    std::uint64_t generation = 0;                 ///< See generation().
     std::shared_ptr<const void> token = nullptr;  ///< Lets the state detect that a view exists.
   };
   /// Takes a snapshot of `db`, which must outlive this object.

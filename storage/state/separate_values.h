@@ -24,7 +24,7 @@ namespace cairn::storage {
 
 /// Value rows and markers sort below this key.
 inline constexpr std::string_view kFirstVisibleRow = "\2";
-/// A smaller record stays out of the blob files, however much a merge extends its head.
+/// Records below these sizes stay out of the blob files, even after a merge extends their header.
 inline constexpr std::size_t kMinLargeRecordBytes = kMinBlobBytes - sizeof(kv::EncodedRecordHead);
 inline constexpr std::size_t kMinSeparateRecordBytes =
     kMinSeparateBlobBytes - sizeof(kv::EncodedRecordHead);

@@ -1,7 +1,7 @@
 #pragma once
 // Runs all manual compactions of a state. RocksDB drops deleted and replaced rows only when more
 // writes make it compact, and a node may get none. The event loop polls this object and never waits
-// for it. There are three goals: erase, shrink, and remove tombstones.
+// for it. The constructor selects one of three goals: erase, shrink, or remove tombstones.
 //
 // An erasure removes all deleted and replaced values from the files, however few they are:
 //
@@ -34,7 +34,7 @@ namespace cairn::storage {
 
 class StateEraser {
  public:
-  /// Erases, and then records `base`. With every goal, the state must outlive this object.
+  /// Erases, and then records `base`. With all constructors, `state` must outlive this object.
   StateEraser(State* state, Slot base);
   struct Shrink {
     std::uint64_t live_bytes = 0;  ///< The shrink is skipped if the files are hardly larger.

@@ -53,15 +53,16 @@ struct State::Impl {
   ~Impl();
   rocksdb::Status OpenDatabase();
   [[noreturn]] void Fail(const char* what, const rocksdb::Status& status) const;
-  [[nodiscard]] bool Full() const;
+  [[nodiscard]] bool Full() const;  ///< Returns true if the active overlay is due to be frozen.
   void Freeze();
   /// Retires the frozen overlay once it is written. Returns an error if the write failed.
   [[nodiscard]] rocksdb::Status PickUp(bool wait);
+  /// Like Find, but also sets `last_read_key` and `last_read_head`.
   [[nodiscard]] std::optional<std::string> Get(std::string_view key, bool with_value);
   [[nodiscard]] std::optional<std::string> Find(std::string_view key, bool with_value);
   /// Returns the key's entry in the newest written overlay that has one, or null.
   [[nodiscard]] const Overlay::Entry* InWritten(std::string_view key) const;
-  const Overlay::Entry* InDatabase(std::string_view key, bool with_value);
+  const Overlay::Entry* InDatabase(std::string_view key, bool with_value);  ///< Uses the caches.
   /// Returns the newest record, unmerged. The view is valid until the next call.
   [[nodiscard]] std::optional<std::string_view> Latest(std::string_view key, bool with_value);
   [[nodiscard]] std::string LoadRecord(const rocksdb::Snapshot* snapshot, std::string_view key,

@@ -16,8 +16,8 @@ struct StateLayers {
   const Overlay* frozen = nullptr;                ///< May be null.
   Overlay::Mark mark = Overlay::Cursor::kLatest;  ///< The active overlay is read at this mark.
   const rocksdb::Snapshot* snapshot = nullptr;    ///< Null means RocksDB's current data.
-  /// Describes `snapshot`, with or without the frozen overlay; no tally that spans a key of an
-  /// overlay is used. May be null.
+  /// The tallies of `snapshot`, or null. They may include the frozen overlay or not, because a scan
+  /// ignores each tally whose range contains a key of an overlay.
   const Tallies* tallies = nullptr;
 };
 

@@ -25,8 +25,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::function<void()> on_flushed;
     std::function<TlsIdentity()> identity;         ///< Returns the server's current identity.
     std::function<void(const std::string&)> warn;  ///< Logs a line, rate-limited.
-    std::array<char, 16 * 1024> read_buffer =
-        {};  ///< Fits a TLS record, so OpenSSL holds nothing back.
+    /// Fits a whole TLS record, so that OpenSSL holds nothing back.
+    std::array<char, 16 * 1024> read_buffer = {};
     std::string write_buffer = {};
     std::atomic<std::uint64_t> received = 0;
     std::atomic<std::uint64_t> sent = 0;
@@ -40,7 +40,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Wake();
   /// Enforces the timeouts, and closes the connection if its certificate is no longer trusted.
   void CheckTimeouts(Micros now);
-  /// As in Protocol. With `may_close`, also closes a socket that has been stalled since `since`.
+  /// These three forward to Protocol. `may_close` also closes a socket stalled since `since`.
   void DropUnreadReplies(Micros since, std::size_t keep_bytes, bool may_close);
   void Drain();
   void AnnounceClose();

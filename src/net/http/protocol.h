@@ -1,6 +1,6 @@
 #pragma once
-// The interface of one HTTP version on one connection. A protocol consumes and produces bytes, and
-// never touches the socket.
+// The interface of one HTTP version on one connection, and its two implementations (http1.cc and
+// http2.cc). A protocol consumes and produces bytes, and never touches the socket.
 
 #include <cstddef>
 #include <memory>
@@ -42,14 +42,12 @@ class Protocol {
   virtual void AnnounceClose() { Drain(); }
 };
 
-// HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served in order.
-
-/// `client` must outlive the returned protocol.
+/// Returns HTTP/1.0 and HTTP/1.1 (RFC 9112), parsed by Boost.Beast. Pipelined requests are served
+/// in order. `client` must outlive the protocol.
 [[nodiscard]] std::unique_ptr<Protocol> NewHttp1(ClientContext* client);
 
-// HTTP/2 (RFC 9113), framed by nghttp2. An error in one stream ends only that stream.
-
-/// `client` must outlive the returned protocol.
+/// Returns HTTP/2 (RFC 9113), framed by nghttp2. An error in one stream ends only that stream.
+/// `client` must outlive the protocol.
 [[nodiscard]] std::unique_ptr<Protocol> NewHttp2(ClientContext* client);
 
 }  // namespace cairn::net::http

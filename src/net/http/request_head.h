@@ -26,7 +26,7 @@ class RequestHead {
   Request request;
   int refusal_status = 0;  ///< An HTTP status; 0 if the request is not refused.
   const char* refusal_reason = "";
-  std::size_t bytes = 0;
+  std::size_t bytes = 0;                      ///< The memory that the head takes.
   std::optional<std::size_t> content_length;  ///< Empty if the client stated none.
   bool wants_continue = false;                ///< The client sent `Expect: 100-continue`.
 

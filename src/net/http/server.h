@@ -19,13 +19,13 @@ namespace cairn::net::http {
 /// Unless marked as thread-safe, methods must not be called on the loop's thread.
 class Server {
  public:
-  /// Is listening on return, unless the port is taken. `loop` must outlive the server.
+  /// Opens the port before it returns, unless the port is taken. `loop` must outlive the server.
   Server(Loop* loop, ServerOptions options);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Starts accepting connections. No effect if the server has already started.
+  /// Starts accepting connections if ServerOptions::waits_for_start has delayed that.
   void Start();
   /// Closes all connections at once, and keeps listening.
   void CloseConnections();

@@ -37,7 +37,7 @@ class ConnectionTracker {
   [[nodiscard]] bool has_rejected() const { return !rejected_.empty(); }
   /// Records that the connection has delivered a frame from `node`. `user` is its key, or empty.
   void MarkAuthenticated(int fd, std::string_view user, NodeId node);
-  /// Implements PeerNetwork::SlowSenders.
+  /// Returns the nodes whose frame is arriving slowly, each with the time of its last progress.
   [[nodiscard]] std::map<NodeId, Micros> SlowSenders(Micros now);
   /// Disconnects the authenticated connections whose keys are no longer admitted.
   void DisconnectRevoked(const std::function<bool(std::string_view user)>& is_admitted);

@@ -1,7 +1,8 @@
 #pragma once
-// One connection to a peer's ROUTER: a DEALER socket, and the counts of its bytes in flight. When
-// the connection ends, the owner opens a new Dealer. So the counts always belong to one connection,
-// and it does not matter that ZeroMQ never retries after a refusal.
+// One connection to a peer's ROUTER: a DEALER socket, with the counts of its queued bytes
+// (QueuedBytes) and unconfirmed bytes (Credit). When the connection ends, the owner opens a new
+// Dealer. So the counts always belong to one connection, and it does not matter that ZeroMQ never
+// retries after a refusal.
 
 #include <atomic>
 #include <cstddef>

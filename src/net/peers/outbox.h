@@ -67,7 +67,7 @@ class Outbox {
   /// Returns the addresses at which the peer is dialled, as "host:port or host:port", or "".
   [[nodiscard]] std::string AddressesOf(NodeId id) const;
 
-  /// Implements PeerNetwork::Send. Sends nothing over a cut link or to an unknown node.
+  /// Implements PeerNetwork::Send. Skips unknown nodes, and links cut by a fault (links.h).
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
             const std::function<replica::SeenStamp(NodeId)>& seen_of);
   /// Sends the peer a pending notice that the link was cut or restored, if that is possible now.

@@ -91,7 +91,7 @@ class Listener {
   [[nodiscard]] ReceiveResult Receive();
   [[nodiscard]] Id from() const { return current_->id; }
   [[nodiscard]] std::string_view body() const { return current_->input.body(); }
-  [[nodiscard]] bool delimited() const { return current_->input.delimited(); }
+  [[nodiscard]] bool delimited() const { return current_->input.delimited(); }  ///< See zmtp.h.
   /// Returns the key that the sender has proved, or nullopt if the connection is not encrypted.
   [[nodiscard]] const std::optional<keys::PublicKey>& key() const { return current_->input.key(); }
   /// Returns CheckLocalUser's result if the sender has no key, or else ok. The caller enforces it.
