@@ -37,12 +37,12 @@ struct CommandArgs {
   // Ranges of keys.
   bool prefix = false;
   bool from_key = false;
-  bool all = false;
+  bool all = false;  // Confirms that del may delete all keys.
   bool descending = false;
   std::string end;
   api::RangeCall range;
   // Changes of one key.
-  std::string old;
+  std::string old;  // The value that cas expects, or --after of backup.
   Condition condition;
   bool previous = false;
   std::string lease;
@@ -83,12 +83,12 @@ CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* 
                       const char* description);
 /// Rejects a negative number, because CLI11 would read -1 as the largest unsigned value.
 [[nodiscard]] CLI::Validator NotNegative();
-/// Checks the TIME of a lease.
+/// Rejects a lease's TTL unless it is a whole number of seconds, from 1 s to 365 days.
 [[nodiscard]] CLI::Validator LeaseSeconds();
-/// Adds an option that sets `args->at`.
+/// Adds an option that takes a revision and stores it in `args->at`.
 CLI::Option* AddAt(CLI::App* command, const std::shared_ptr<CommandArgs>& args, const char* name,
                    const char* description);
-/// Adds `--after`, which it returns, and `--accept-unlinked`.
+/// Adds --after (the proof file that an audit continues) and --accept-unlinked. Returns the former.
 CLI::Option* AddAfter(CLI::App* command, TrustArgs* args);
 /// Adds a key or value that is taken exactly as typed; the parser's conversion would change some.
 void AddBytes(CLI::App* command, const char* name, std::string* bytes, const char* description);

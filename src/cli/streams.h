@@ -19,12 +19,12 @@ namespace cairn::cli {
 /// The options that all client commands have.
 struct GlobalOptions {
   std::string config;             ///< --config; if empty, config::FindClusterFile searches.
-  std::string key;                ///< --key; if empty, config::LoadClientKey searches.
+  std::string key;                ///< --key; if empty, config::WithClientKey searches.
   std::optional<double> timeout;  ///< --timeout, in seconds.
   bool json = false;              ///< --json
 };
 
-/// A command's input and output, and its way to the cluster. Tests substitute their own.
+/// A command's input, output and network environment. Tests substitute their own.
 struct Streams {
   /// Reads standard input to its end, but at most `max_bytes`.
   std::function<Result<std::string>(std::size_t max_bytes)> read;

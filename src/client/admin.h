@@ -22,7 +22,7 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
-/// Sends a call, such as a fault (node/faults/fault_injector.h), at most once. Returns the reply's text.
+/// Sends a call, such as an api::FaultCall, at most once. Returns the reply's text.
 Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBody& call);
 /// Makes the node reload the keys and clients of its cluster file.
 Result<api::FaultDone> Reload(Client& client, NodeId node);

@@ -1,5 +1,5 @@
 #pragma once
-// Stores the newest verified head of each cluster (core/chain/proof.h) for the current user. This
+// Stores the newest verified head of each cluster (core/chain/proof.h): the user's saved head. This
 // detects a cluster that later shows a different history or withholds the end of its history.
 //
 //   $XDG_STATE_HOME/cairn/heads/<hash in the cluster key>/       (else ~/.local/state/…)
@@ -57,10 +57,10 @@ class HeadStore {
     int file_ = -1;
   };
 
-  /// Verifies a proof file from the cluster whose block 1 has the hash `formed`. If `trusted` has
-  /// no cluster key, trusts the key on first use. Returns kIntegrity if the proof is invalid or
-  /// contradicts the stored head. If an accepted restore has truncated the stored head's history,
-  /// sets that head aside as evidence.
+  /// Verifies `file`, the contents of a proof file from the cluster whose block 1 has the hash
+  /// `formed`. If `trusted` has no cluster key, trusts the key on first use. Returns kIntegrity if
+  /// the proof is invalid or contradicts the stored head. If an accepted restore has truncated the
+  /// stored head's history, sets that head aside as evidence.
   [[nodiscard]] Result<CheckedProof> Verify(const std::optional<Hash>& formed,
                                             chain::TrustAnchors trusted,
                                             const std::string& file) const;

@@ -1,7 +1,7 @@
 #pragma once
-// Fetches proofs (core/chain/proof.h) from a cluster. It verifies each proof and compares it with
-// the user's stored head (head_store.h) before returning it. If a proof starts at a renewal
-// (core/chain/recovery.h), it also fetches the proof that leads to that renewal.
+// Fetches proofs (core/chain/proof.h) from a cluster, verifies each, and compares it with the
+// user's stored head (head_store.h). A proof omits the signer lists before its last renewal
+// (core/chain/recovery.h), so the client also fetches the proof that leads to that renewal.
 
 #include <cstdint>
 #include <functional>
@@ -59,8 +59,8 @@ class ProofClient {
   HeadStore head_store_;
   chain::TrustAnchors trusted_;
   bool no_outcome_;
-  std::set<chain::RecoveryId>
-      confirmed_renewals_;  // Renewals in trusted_ that the user did not name.
+  // The renewals in trusted_ that the user did not name.
+  std::set<chain::RecoveryId> confirmed_renewals_;
   std::optional<chain::Audit> audit_;
   Slot after_size_ = 0;  // Size of the head that the next proof must continue.
 };

@@ -1,5 +1,6 @@
 #pragma once
-// The commands that administer a cluster. Each has its own source file in this folder.
+// Registers the commands that create and administer a cluster. Each has its own source file in this
+// folder. All pointers must stay valid until parsing ends.
 
 #include <CLI/CLI.hpp>
 #include <memory>
@@ -15,7 +16,7 @@ namespace cairn::cli {
 /// `cairn init`: writes the cluster file and the keys of a new cluster.
 void AddInit(CLI::App* parent, int* exit_code, const Streams& streams);
 
-/// `cairn import`: creates the data directories of a new cluster from an export or an etcd snapshot.
+/// `cairn import`: creates a new cluster's data directories from an export or an etcd snapshot.
 void AddImport(CLI::App* parent, int* exit_code, const Streams& streams);
 
 /// `cairn restore FILE… --out DIR`: creates the data directories of a whole cluster from a backup
@@ -24,15 +25,11 @@ void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams);
 /// Adds the option --bump-revision, which `restore` and `recover` share.
 void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump);
 
-// `cairn keys`: creates, shows and reloads the keys of nodes and clients (base/keys/key_file.h).
-
-/// Adds the command and its subcommands. The pointers must stay valid until parsing ends.
+/// `cairn keys`: creates, shows and reloads the keys of nodes and clients (base/keys/key_file.h).
 void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams streams);
 
-// `cairn keys certs`: creates a certificate authority and TLS certificates for nodes and clients
-// (config/issue_certificates.h).
-
-/// Adds the subcommand to `cairn keys`. The pointers must stay valid until parsing ends.
+/// `cairn keys certs`: creates a certificate authority and TLS certificates for nodes and clients
+/// (config/issue_certificates.h).
 void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
 /// Adds the options that fill the prefix lists in `limits`. Each requires the option `client`.
 void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client);
@@ -40,7 +37,7 @@ void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client);
 /// `cairn member`: the subcommands that list and change the members and their roles.
 void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
-/// `cairn retain` sets which blocks the cluster keeps, and `cairn prune` deletes old blocks at once.
+/// `cairn retain` sets which blocks the cluster keeps; `cairn prune` deletes old blocks at once.
 void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
 /// `cairn upgrade`: raises the cluster version to a given one, or to the newest that is supported.

@@ -22,8 +22,8 @@ struct BenchArgs {
   double warmup = 2;  ///< Seconds.
   double seconds = 10;
   int runs = 1;
-  bool fill = false;
-  bool keep = false;
+  bool fill = false;  ///< Puts every key of the key space first.
+  bool keep = false;  ///< Does not delete the keys at the end.
 };
 
 /// Runs the benchmark and returns the exit code: that of the most frequent error in the last run

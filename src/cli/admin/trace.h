@@ -12,14 +12,14 @@
 
 namespace cairn::cli {
 
-/// Merges the traces of several nodes by event time. A line is held until every responding node has
-/// reported all events up to its time, but for at most 200 ms: the nodes' clocks may differ, and the
-/// user wants to see current events.
 struct TraceLine {
   NodeId node = 0;
   api::TraceEvent event;
 };
 
+/// Merges the traces of several nodes by event time. A line is held until every responding node has
+/// reported all events up to its time, but for at most 200 ms: the nodes' clocks may differ, and
+/// the user wants to see current events.
 class TraceMerger {
  public:
   /// Adds events that were received from `node` at the monotonic time `now`.

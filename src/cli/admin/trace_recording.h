@@ -1,7 +1,7 @@
 #pragma once
 // `cairn trace --html`: collects the events of all nodes and embeds them in one HTML file, which
-// replays them (node/ports/http/page/recording.js). The live page gets the same events, so both show
-// the same steps.
+// replays them (node/ports/http/page/recording.js). The live page gets the same events, so both
+// show the same steps.
 
 #include <cstddef>
 #include <cstdint>

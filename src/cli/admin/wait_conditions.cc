@@ -46,7 +46,7 @@ const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& m
   return nullptr;
 }
 
-/// One round of status reports. The WhyNot functions return "" if their condition holds.
+/// One round of status reports. Functions such as WhyNotDown return "" if their condition holds.
 class WaitRound {
  public:
   explicit WaitRound(client::ClusterReports survey)

@@ -12,6 +12,7 @@ namespace cairn::cli {
 /// The help text for the FILE argument of commands that read a series of backups.
 inline constexpr char kSeriesHelp[] =
     "a full backup, then incremental ones and archives in their order; - reads standard input";
+/// Adds --unsigned, which also accepts unsigned archive files at the end of a series.
 void AddUnsignedFlag(CLI::App* app, bool* is_unsigned);
 
 struct VerifyBackupArgs {

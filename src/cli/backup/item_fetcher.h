@@ -1,6 +1,7 @@
 #pragma once
-// Fetches a range of numbered items in order: blocks, or chunks of a base. It reads from one node,
-// and fails over to the next if that node fails, lags or sends an invalid item.
+// Fetches the contents of a backup from the nodes. ItemFetcher reads a range of numbered items in
+// order, and fails over to the next node if one fails, lags or sends an invalid item. BlockFetcher
+// uses it for the blocks, and CopyBase for the chunks of the base checkpoint.
 //
 // Several calls are in flight, so that node, network and client work in parallel. A call names a
 // range of items, but a reply is limited in bytes. The batch size is therefore estimated from the
@@ -70,7 +71,7 @@ class ItemFetcher {
   std::map<NodeId, Status> errors_;  // since the last item was returned
 };
 
-/// Fetches the blocks of a backup (item_fetcher.h), and verifies each block and its parent hash.
+/// Fetches the blocks of a backup, and verifies each block and its parent hash.
 class BlockFetcher {
  public:
   /// Fetches the blocks of the file that `start` describes, or only those above `base` if that is
@@ -93,12 +94,10 @@ class BlockFetcher {
   ItemFetcher items_;
 };
 
-// Copies the base checkpoint from the nodes into a backup file (item_fetcher.h). The index is
-// verified against the digest, and each part against the index.
-
-/// Writes `nodes.base`, which must exist, and calls `progress` after each part with byte counts and
-/// the sending node. Returns the errors of ItemFetcher::Next and of the writer, kIntegrity if the
-/// index is invalid, and kUsage if the base needs a newer release.
+/// Copies the checkpoint `nodes.base`, which must exist, to `writer`. Verifies the index against
+/// the digest, and each part against the index. Calls `progress` after each part with byte counts
+/// and the sending node. Returns the errors of ItemFetcher::Next and of the writer, kIntegrity if
+/// the index is invalid, and kUsage if the base needs a newer release.
 [[nodiscard]] Status CopyBase(
     client::Client* client, const std::function<Micros()>& now, const BackupNodes& nodes,
     backup::FileWriter* writer,

@@ -1,5 +1,6 @@
 #pragma once
-// Records the application's calls in one run of a crash test, along with the test's own notes.
+// Records the application's calls in one run of a crash test, along with the test's own notes. The
+// application can limit the crash points with marks: it runs `cairn crashtest --begin` and `--end`.
 
 #include <array>
 #include <cstdint>

@@ -19,28 +19,28 @@ using crashtest::CallRecord;
 using CrashRun = crashtest::Run;
 
 enum class Fault : std::uint8_t {
-  kBefore,
-  kAfter,
-  kTimeout,
-  kKill,
-  kLease,
-  kWatch,
-  kCompact,
-  kLateWatch,
-  kOutage,
-  kStale,
+  kBefore,     ///< The node crashes before it commits a write.
+  kAfter,      ///< The node applies a write, and crashes before the reply.
+  kTimeout,    ///< The node applies a write, but the call times out.
+  kKill,       ///< The application is killed after a write is applied, before the reply.
+  kLease,      ///< A call and the keep-alives are delayed until the leases have ended.
+  kWatch,      ///< All watches break before a write, and can resume only after it.
+  kCompact,    ///< Like kWatch, and the history is compacted before they can resume.
+  kLateWatch,  ///< A watch starts late, while other calls go on.
+  kOutage,     ///< The node has no majority from this call on.
+  kStale,      ///< A serializable read returns old values, as from a follower that lags.
   // The faults from here on need three endpoints.
-  kLate,
-  // `all` omits these two, because they fail most applications that keep their library's defaults.
-  kOvertake,
-  kFreeze,
+  kLate,  ///< A write times out, and is applied just before the next write.
+  // `--faults all` omits these two: they fail most applications that use their library's defaults.
+  kOvertake,  ///< A write times out, and is applied after all later writes.
+  kFreeze,    ///< The node accepts connections and answers nothing.
 };
 
 struct FaultSpec {
   Fault fault;
   const char* name;
   std::vector<CallKind> kinds;  ///< A point without a call name counts the first kind.
-  bool allows_failure;          ///< A correct command may exit with an error.
+  bool allows_failure;          ///< The command may exit with an error, if there is a check.
   const char* effect;           ///< A short phrase for the title of a point.
   const char* requirement;      ///< Describes the calls to which the fault applies.
   const char* explanation;

@@ -1,6 +1,6 @@
 #pragma once
-// Drives the cluster and the application in one run of a crash test, and waits for conditions.
-// After the first error or an interrupt, it aborts the application and skips all further steps.
+// Defines the options of one run of a crash test, and drives its cluster and application. After the
+// first error or an interrupt, the driver aborts the application and skips all further steps.
 
 #include <cstdint>
 #include <functional>
@@ -14,7 +14,6 @@
 
 namespace cairn::cli {
 
-/// Holds the user's options that apply to each run of a crash test.
 struct RunOptions {
   std::vector<std::string> command;
   std::vector<std::string> services;  ///< Shell commands.
@@ -29,8 +28,8 @@ struct RunOptions {
   std::optional<Micros> outage;
 };
 
-inline constexpr Micros kDefaultOutageDuration =
-    6 * kSecond;  ///< etcdctl and cairn give up after 5 s.
+/// Longer than the 5 s after which etcdctl and cairn give up.
+inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
 /// How long a service may take to exit in a run without a fault; Kubernetes' default for a pod.
 inline constexpr Micros kServiceStopTimeout = 30 * kSecond;
 
@@ -43,7 +42,7 @@ class RunDriver {
 
   /// Runs `step` unless the run has already failed, and records its status.
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
-  /// Sends the interception plan to the node, and logs the calls that the node reports.
+  /// Sends `cluster.plan` (which calls to intercept) to the node, and logs the reported calls.
   void Poll();
   [[nodiscard]] std::vector<api::LeaseState> ListLeases();
   void StartCommand();
@@ -54,7 +53,7 @@ class RunDriver {
   void Wait(Micros time, const Condition& is_done);
   /// Like Wait, but without services it also returns once HasCommandEnded is true.
   void WaitForApplication(Micros time, const Condition& is_done = nullptr);
-  /// Returns true if the command has exited, or is blocked in --end.
+  /// Returns true if the command has exited, or is blocked in `cairn crashtest --end`.
   [[nodiscard]] bool HasCommandEnded() const { return !application.is_running() || has_end_mark_; }
   /// Runs the set-up or the check, and returns its exit code, or 0 if `command` is empty.
   [[nodiscard]] int RunShell(const std::string& command, const char* output, Micros deadline);

@@ -1,7 +1,6 @@
 #pragma once
-// Runs the cluster for one run of a crash test. The cluster has one node, so that points are
-// repeatable: other nodes might complete an interrupted write, and clients pick endpoints at
-// random.
+// Runs the cluster for one run of a crash test. It has one node, so that crash points are
+// repeatable: other nodes might complete an interrupted write, and clients pick random endpoints.
 
 #include <fstream>
 #include <mutex>
@@ -42,7 +41,7 @@ class TestCluster {
   /// Returns a bit mask of the ports that had an open watch at the last poll.
   [[nodiscard]] std::uint32_t watch_ports() const { return watch_ports_; }
 
-  crashtest::Interception plan;
+  crashtest::Interception plan;  ///< Which calls the node must intercept, and how.
 
  private:
   Status StartNode();

@@ -25,8 +25,8 @@ struct TxnOutcome {
   client::OperationResult result;
   api::TxnResult returned;
   bool result_lost = false;  ///< The node answered a late retry, and no longer had `returned`.
-  bool wrote = false;   ///< A key was put or deleted. With `lost`, any write of the branch counts.
-  Status missing = {};  ///< Not ok if `returned` lacks entries that the transaction asked for.
+  bool wrote = false;        ///< A key was put or deleted. With `result_lost`, any write counts.
+  Status missing = {};       ///< Not ok if `returned` lacks entries that the transaction asked for.
 };
 
 /// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries

@@ -8,8 +8,8 @@
 namespace cairn::cli {
 
 /// Runs the cluster until the user quits or SIGINT, SIGTERM or SIGHUP arrives, then stops all nodes
-/// and exits the process. With `background`, a child process does that, and this returns 0 once the
-/// cluster serves. Returns a nonzero exit code if the start fails.
+/// and exits the process. With `options.background`, a child process does that, and this returns 0
+/// once the cluster serves. Returns a nonzero exit code if the start fails.
 [[nodiscard]] int RunDev(const DevOptions& options, const Streams& streams = RealStreams());
 
 }  // namespace cairn::cli

@@ -38,8 +38,8 @@ struct DevSetup {
   std::string listen;      ///< As in DevOptions.
   bool background = false;
   bool is_new = false;  ///< No node has data, so the cluster is about to form.
-  bool is_default_cluster =
-      false;  ///< Commands in the working directory use this cluster by default.
+  /// Commands in the working directory use this cluster by default.
+  bool is_default_cluster = false;
   ReservedPorts ports;
   std::unique_ptr<config::DevRegistration> presence;
 

@@ -1,5 +1,5 @@
 #pragma once
-// The result of a benchmark run, and the recorder that computes it.
+// The result of a benchmark run with its latency histogram, and the recorder that computes it.
 //
 //   warm-up            measured                     afterwards
 //   |------------------[begin --------------- end)--------------|

@@ -12,9 +12,8 @@
 
 namespace cairn::load {
 
-// Generates the values that benchmarks write. The load generators in tests/bench use it too.
-
 /// Fills `bytes` with `size` incompressible bytes from SplitMix64. Give each call a random seed.
+/// The load generators in tests/bench use this too.
 inline void SetRandomBytes(std::uint64_t seed, std::size_t size, std::string* bytes) {
   bytes->resize((size + 7) / 8 * 8);
   char* const data = bytes->data();

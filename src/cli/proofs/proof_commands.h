@@ -9,7 +9,7 @@
 namespace cairn::cli {
 
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context);
-/// Checks the path `args.receipt`, calls `put`, and saves the receipt there. Returns the exit code.
+/// Checks the path `args.receipt_file`, calls `put`, and saves the receipt. Returns the exit code.
 int PutWithReceipt(const Invocation& command, const CommandArgs& args,
                    int (*put)(const Invocation&, const CommandArgs&));
 /// Saves a proof of the key or range as `args.file`, and prints its entries, or its changes if

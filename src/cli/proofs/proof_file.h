@@ -16,9 +16,9 @@ namespace cairn::cli {
 /// The command-line options that determine what a proof is verified against.
 struct TrustArgs {
   std::string cluster_key;
-  std::vector<std::string> recoveries;  ///< Each as SLOT:HASH.
-  std::string after = {};               ///< The proof file from which an audit continues.
-  std::vector<std::uint64_t> unlinked = {};
+  std::vector<std::string> recoveries;       ///< Each as SLOT:HASH.
+  std::string after = {};                    ///< The proof file from which an audit continues.
+  std::vector<std::uint64_t> unlinked = {};  ///< The head sizes in --accept-unlinked.
 };
 /// Strips the byte order mark and whitespace that an argument such as "$(cat FILE)" may contain.
 [[nodiscard]] std::string TrimArgument(const std::string& arg);
@@ -27,7 +27,7 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args);
 /// `is_offline`, the file of --after may also rely on the recoveries in the user's saved head.
 [[nodiscard]] Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args,
                                                      bool is_offline = false);
-/// Like an offline ParseTrust, but falls back to the cluster file's key, and then to kUsage.
+/// Like an offline ParseTrust, but defaults to the cluster file's key. Returns kUsage without one.
 [[nodiscard]] Result<chain::TrustAnchors> ResolveTrust(const TrustArgs& args);
 /// Returns the given key, else the cluster file's, else the key and recoveries that this client has
 /// saved for that cluster. The key may be empty. `config` is the value of --config.

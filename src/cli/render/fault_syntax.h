@@ -1,6 +1,6 @@
 #pragma once
-// Defines and parses the commands that inject faults into a node (node/faults/fault_injector.h). The
-// server's console, the client's console and `cairn fault` share them.
+// Defines and parses the commands that inject faults into a node (node/faults/fault_injector.h).
+// The server's console, the client's console and `cairn fault` share them.
 
 #include <span>
 #include <string>

@@ -21,8 +21,7 @@ class AsyncWriter {
   /// `dropped` is the number of writes that were dropped directly before this one.
   using Callback = std::function<void(std::uint64_t dropped)>;
   /// Queues `write`, or drops it if the queue is full. With `wait`, blocks until the queue is
-  /// empty, but for at most 100 ms. After such a timeout, no call blocks until the queue has
-  /// drained.
+  /// empty, for at most 100 ms. After a timeout, no call blocks until the queue has drained.
   void Write(Callback write, bool wait);
 
  private:

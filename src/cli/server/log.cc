@@ -40,7 +40,7 @@ struct LogState {
 };
 
 /// Formats each message as one JSON object per line (see LogStyle::json), omitting unknown fields.
-/// A message's `source.line` must hold system::ScopedLogPeers::current() of the thread that logged it.
+/// A message's `source.line` must hold the logging thread's system::ScopedLogPeers::current().
 class JsonFormatter final : public spdlog::formatter {
  public:
   /// `state` is not owned.

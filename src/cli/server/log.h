@@ -33,7 +33,7 @@ void InitLog(NodeId id, const LogStyle& style = {});
 system::Emphasis TakeEmphasis(std::string* line);
 /// Returns the escape sequence that starts the emphasis, or "" for kNone.
 [[nodiscard]] std::string_view EmphasisEscape(system::Emphasis emphasis);
-/// Returns whether a line with this emphasis appears in a brief or a complete log, respectively.
+/// Returns true if a line with this emphasis is shown: a brief log omits kDim, a full one kSummary.
 [[nodiscard]] bool IsShown(system::Emphasis emphasis, bool is_brief);
 /// Returns the node whose label, such as "node 3", starts the line or follows its time; else 0.
 [[nodiscard]] NodeId NodeOfLogLine(std::string_view line);

@@ -9,8 +9,8 @@
 // - An argument that begins with { or [ ends at the matching bracket, so JSON needs no quotes.
 // - In the first form, the line's last parenthesis closes the list. A space may precede the opening
 //   parenthesis, except after put, get and del, whose keys may begin with a parenthesis.
-// - All bytes are allowed, and UTF-8 needs no quotes. An unquoted argument is rejected only if it
-//   begins with a curly quote or has an invisible character at either end (base/text/input_error.h).
+// - All bytes are allowed; UTF-8 needs no quotes. An unquoted argument is rejected only if it
+//   starts with a curly quote, or starts or ends with an invisible character.
 // - A line that begins with # is a comment.
 
 #include <optional>

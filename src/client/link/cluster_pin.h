@@ -34,8 +34,7 @@ class ClusterPin {
   [[nodiscard]] std::optional<EarlierCluster> LoadEarlier() const;
   /// Pins the hash of block 1. Has no effect if a pin exists.
   void Save(const Hash& formed) const;
-  /// Removes the pins for all lists of nodes. Call it before the file is used to form a new
-  /// cluster.
+  /// Removes the pins for all lists of nodes. Call it before forming a new cluster from the file.
   void RemoveAll() const;
   /// Returns the path of the pin, which the user may delete, or an empty string if none is stored.
   [[nodiscard]] const std::string& path() const { return path_; }

@@ -18,9 +18,9 @@ namespace cairn::client {
 
 using Links = std::map<NodeId, Link>;
 
-/// Discards calls that are queued on disconnected links. Call it before lowering a session's base:
-/// an abandoned write with the old base could arrive after the session's eviction, and overtake
-/// later writes.
+/// Discards calls that are queued on disconnected links. Call it before lowering a session's base
+/// slot (api/ops/session.h): an abandoned write with the old base could arrive after the session's
+/// eviction, and overtake later writes.
 void DropQueuedCalls(Links* links);
 
 /// Applies the view's member table to the links, if the table is new. Never erases a link, so
@@ -67,7 +67,7 @@ class Route {
   NodeId only_node_;  // The only node to try; 0 allows all.
   const Links* links_;
   const ClusterView* view_;
-  std::set<NodeId> tried_this_round_;  // Nodes tried in the current round.
+  std::set<NodeId> tried_this_round_;
   std::set<NodeId> tried_;
 };
 

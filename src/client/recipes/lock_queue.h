@@ -1,6 +1,6 @@
 #pragma once
-// Locks and elections for a blocking client. It runs the queue op of api/ops/wait_in_queue.h, in which each
-// waiter has a key and the oldest key holds the lock, and keeps the waiter's lease alive meanwhile.
+// Locks and elections for a blocking client. Each waiter has a key, and the oldest key holds the
+// lock (api/ops/wait_in_queue.h). The waiter's lease is kept alive while it waits.
 //
 // The revision that created the holder's key is the fencing token. It grows from holder to holder,
 // so a resource can reject a holder that has lost the lock without noticing (Kleppmann 2016).
