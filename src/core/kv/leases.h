@@ -48,7 +48,7 @@ class Leases {
   /// Creates a lease. Returns false if the id is in use.
   bool Grant(const api::LeaseGrant& grant, Slot slot, const Author& owner = {});
   /// Returns whether the lease exists and can take `keys` more keys at cluster version 1
-  /// (transaction.cc). Erases stale member rows if needed, but at most once per block, because
+  /// (first_version.h). Erases stale member rows if needed, but at most once per block, because
   /// that reads all of the lease's rows.
   bool EnsureCapacity(api::LeaseId id, std::size_t keys, const Store& store, Slot slot);
   /// Erases the lease's stale member rows if its rows have doubled since the last sweep. From

@@ -1,95 +1,17 @@
 #include "core/kv/transaction.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <string>
 #include <utility>
 #include <variant>
 
-#include "api/transaction.h"
 #include "base/common/limits.h"
 #include "core/kv/compare.h"
-#include "core/kv/leases.h"
-#include "core/kv/store.h"
+#include "core/kv/first_version.h"
+#include "core/kv/txn_budget.h"
 
 namespace cairn::kv {
-namespace {
-
-/// Bounds the keys and bytes that one transaction may visit.
-struct TxnBudget {
-  std::int64_t keys = kMaxTxnKeys;
-  std::int64_t bytes = kMaxTxnBytes;
-
-  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded,
-  /// because nodes differ in where they store them (R11).
-  bool Charge(const EntryView& entry) {
-    bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
-    return --keys >= 0 && bytes >= 0;
-  }
-
-  /// Visits the entries until `visit` returns false. Returns false if the budget ran out first.
-  bool Visit(const Store& store, const api::KeySpan& span,
-             const std::function<bool(const EntryView&)>& visit) {
-    bool in_budget = true;
-    store.ScanViews(span, [&](const EntryView& entry) {
-      in_budget = Charge(entry);
-      return in_budget && visit(entry);
-    });
-    return in_budget;
-  }
-};
-
-inline constexpr TxnBudget kUnlimitedTxnBudget = {INT64_MAX, INT64_MAX};
-
-// The rules of cluster version 1. They must never change: a new node, `cairn verify` and `cairn
-// restore` replay old blocks, whose outcomes are signed in proofs and whose rows are hashed in
-// checkpoints. At version 1:
-//
-//   - the keys that a transaction deletes count against its limit for comparisons;
-//   - a delete in the first format of transactions stops at that limit;
-//   - a lease has at most kMaxLeaseKeys keys (Leases::EnsureCapacity), and Leases::Sweep does not
-//     run;
-//   - EffectsRecorder lists all deleted keys in the block's row, and writes no chunks.
-
-/// Checks the operations of one transaction against the limits of version 1, before they run.
-class FirstVersionLimits {
- public:
-  /// No argument is owned. `check_budget` is what remains after the comparisons.
-  FirstVersionLimits(const Store* store, Leases* leases, Slot slot, TxnBudget* check_budget)
-      : store_(store), leases_(leases), slot_(slot), check_budget_(check_budget) {}
-
-  /// These two return false if the operation makes the transaction too large.
-  [[nodiscard]] bool Admit(const api::TxnPut& put);
-  [[nodiscard]] bool Admit(const api::TxnDelete& del);
-
-  /// Returns the budget at which each delete of the transaction stops.
-  [[nodiscard]] static TxnBudget DeleteBudget(const api::Transaction& transaction);
-
- private:
-  const Store* store_;
-  Leases* leases_;
-  Slot slot_;
-  TxnBudget* check_budget_;
-  std::map<api::LeaseId, std::size_t> keys_per_lease_;  // keys that the puts so far will attach
-};
-
-bool FirstVersionLimits::Admit(const api::TxnPut& put) {
-  return put.lease == 0 ||
-         leases_->EnsureCapacity(put.lease, ++keys_per_lease_[put.lease], *store_, slot_);
-}
-
-bool FirstVersionLimits::Admit(const api::TxnDelete& del) {
-  return check_budget_->Visit(*store_, del.keys, [](const EntryView&) { return true; });
-}
-
-TxnBudget FirstVersionLimits::DeleteBudget(const api::Transaction& transaction) {
-  return transaction.truncates_deletes ? TxnBudget{} : kUnlimitedTxnBudget;
-}
-
-}  // namespace
 
 using api::Compare;
 using api::Transaction;

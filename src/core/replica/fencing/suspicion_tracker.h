@@ -21,7 +21,7 @@ class SuspicionTracker {
       : ttl_(ttl), retry_interval_(retry_interval) {}
 
   /// Opens or extends the peer's suspicion. Returns the nonce to send to the peer if a query is
-  /// due. A new suspicion uses `new_nonce`, which must be unguessable.
+  /// due. A new suspicion uses `new_nonce`, which no earlier run may have used.
   std::optional<std::uint64_t> Raise(NodeId peer, std::uint64_t new_nonce, Micros now);
   /// Closes the peer's suspicion on its reply. Returns false if the nonce does not match.
   bool Resolve(NodeId peer, std::uint64_t nonce);
