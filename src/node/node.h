@@ -32,8 +32,8 @@ namespace cairn::node {
 class Node {
  public:
   /// Binds the ports. Returns the errors of ConfirmJoinedKey, PeerNetwork::Open and
-  /// NativePort::Open. If the HTTP port is in use, the node runs without it. `durable` must outlive
-  /// the node.
+  /// NativePort::Open. If the HTTP port is in use, the node runs without it and reports that in its
+  /// status. `durable` must outlive the node.
   static Result<std::unique_ptr<Node>> Open(const config::Cluster& cluster, NodeId self,
                                             DurableState* durable,
                                             const NodeOptions& node_options = {});

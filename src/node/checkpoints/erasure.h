@@ -1,7 +1,7 @@
 #pragma once
 // Erases the pruned values from this node's files after `cairn prune`, and reports the files that
-// may still contain some (api/erasure_notes.h). Automatic pruning only frees space, because rewriting the
-// state each time would cost too much.
+// may still contain some (api/erasure_notes.h). Automatic pruning only frees space, because
+// rewriting the state each time would cost too much.
 
 #include <memory>
 #include <string>

@@ -1,5 +1,6 @@
 #pragma once
 // Classifies and describes client calls and their outcomes, for the report of a crash test.
+// `prefix` is the key prefix under test; a call that touches no key in it is marked as outside.
 
 #include <string>
 #include <vector>

@@ -20,9 +20,9 @@
 
 namespace cairn::node {
 
-/// WriteCountdown counts client writes up to the one at which an injected crash happens, and prints
-/// each with its number. The cluster's own records, lease expiries, read-only transactions and
-/// retransmissions do not count.
+/// Counts client writes up to the one at which an injected crash happens, and prints each with its
+/// number. The cluster's own records, lease expiries, read-only transactions and retransmissions do
+/// not count.
 class WriteCountdown {
  public:
   /// Bounds the memory for recognizing retransmissions.

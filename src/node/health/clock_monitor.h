@@ -12,8 +12,8 @@ namespace cairn::node {
 
 class ClockMonitor {
  public:
-  /// Returns a warning to log if `ahead` or `skew` (see api::ReplicaStatus) is too large, at most
-  /// once in ten minutes. `now` is monotonic.
+  /// Returns a warning to log, at most once in ten minutes. `ahead` is the newest block's time
+  /// minus this node's clock, and `skew` is this clock minus a quorum's. `now` is monotonic.
   std::optional<std::string> Poll(Micros ahead, std::int64_t skew, Micros now);
   /// Returns the current warning for as long as the problem lasts.
   [[nodiscard]] const std::optional<std::string>& warning() const { return warning_; }

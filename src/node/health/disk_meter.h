@@ -29,7 +29,7 @@ class DiskMeter {
   [[nodiscard]] api::DiskUse usage() const;
   /// Returns the number of keys at the last scan, or 0 before the first.
   [[nodiscard]] std::uint64_t keys() const { return keys_; }
-  /// Returns api::StatusReport::differed. Deleting that checkpoint from quarantine/ resets it to 0.
+  /// Returns the slot of the last checkpoint in quarantine/ that differed from the quorum's, or 0.
   [[nodiscard]] Slot mismatch_slot() const;
 
  private:

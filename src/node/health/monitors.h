@@ -38,6 +38,7 @@ class Monitors {
   void PollLinks(bool is_formed, const std::vector<NodeId>& ignored, Micros now);
 
   void AddLinkNotes(std::vector<std::string>* notes) const;
+  /// Appends the current warnings about the certificates, the disk and the clock.
   void AddHostNotes(std::vector<std::string>* notes) const;
   /// Sets the metrics of the disk and the scrub.
   void SetMetrics(Metrics* metrics);

@@ -20,7 +20,7 @@ class OneWayLinkMonitor {
     bool hears = false;    ///< Messages from the peer arrive.
     bool reaches = false;  ///< This node has a connection to the peer.
   };
-  /// Returns true if a warning about the link is due, at most once a minute. Call it often.
+  /// Returns true if the link has just become one-way, at most once a minute. Call it often.
   bool Poll(const Link& link, Micros now);
   /// Stops monitoring the link to `node`.
   void Forget(NodeId node) { links_.erase(node); }

@@ -28,7 +28,7 @@ class Scrub {
     bool in_state = false;
     Status problem;
   };
-  /// Starts the thread. `ledger`, `state` and `base`, which may be null, must outlive this object.
+  /// Starts the thread. `ledger`, `state` and `base` must outlive this object; `base` may be null.
   /// `log` is as for SetTop, and its first block must be decided and durable.
   Scrub(const storage::Ledger* ledger, const storage::State* state, const paxos::Log& log,
         double interval_seconds = kScrubRestSeconds, const storage::BaseFile* base = nullptr);

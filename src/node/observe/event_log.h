@@ -1,6 +1,6 @@
 #pragma once
-// Owns the loggers of a node's events: changes of the members, the cluster version and the leader,
-// and the steps of a restart. They detect events by comparing each tick with the previous one.
+// Logs a node's events: changes of the members, the cluster version and the leader, the steps of a
+// restart, and rejected peers. EventLog's loggers compare each tick with the previous one.
 
 #include <functional>
 
@@ -38,10 +38,8 @@ class EventLog {
   ReplicaEventLogger replica_events_;
 };
 
-// Reports the peers whose messages the replica rejects (core/replica/fencing/rejection_log.h).
-
-/// Logs the reason and advice for each newly rejected peer, and notifies the peers that were
-/// replaced. Call it once per tick.
+/// Logs the reason and advice for each peer whose messages the replica has begun to reject
+/// (core/replica/fencing/rejection_log.h), and notifies replaced peers. Call it once per tick.
 void ReportRejectedSenders(replica::Replica* replica, net::PeerNetwork* peers);
 
 }  // namespace cairn::node

@@ -37,8 +37,8 @@ struct NodeFacts {
   /// The node is about to stop, so the port sends clients elsewhere and lets open calls finish.
   bool leaving = false;
   bool retains_all = false;  ///< The retention policy prunes nothing.
-  Revision pruned_revision =
-      0;                ///< The revision at the newest agreed checkpoint; 0 if there is none.
+  /// The revision at the newest agreed checkpoint; 0 if there is none.
+  Revision pruned_revision = 0;
   Slot members_at = 0;  ///< The slot of the applied member table; 0 if there is none.
   Slot admitted = 0;    ///< The slot that added this node (Member::added_slot).
   /// The monotonic time since which the node has known no leader with a majority, or else 0.

@@ -1,6 +1,6 @@
 #pragma once
-// When the disks are full, a cluster accepts only a compaction that advances. So it returns kFull
-// even for an invalid revision. A read of the current revision then reveals the real cause.
+// A cluster whose disks are full accepts only a compaction to a valid revision, and rejects any
+// other with kFull. A read of the current revision then reveals the real cause.
 
 #include "api/call.h"
 #include "base/common/status.h"

@@ -51,8 +51,8 @@ class Task final : private Bridge::Receiver {
   Task& operator=(const Task&) = delete;
 
   /// Runs `op`, which is not owned, in place of any earlier op. The task keeps `callback` until the
-  /// next Run or Stop, so the callback must not own the task. Terms::deadline is on the clock of
-  /// net::http::Loop::now.
+  /// next Run or Stop, so the callback must not own the task. ops::Timeouts::deadline is on the
+  /// clock of net::http::Loop::now.
   void Run(ops::Op* op, Callback callback);
   /// Continues after an output, or after the op was restarted, cancelled or asked for progress.
   /// May be called at any time.

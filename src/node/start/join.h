@@ -20,9 +20,8 @@
 
 namespace cairn::start {
 
-/// StartupPort is the client port of a node that is waiting to join its cluster. Its own thread
-/// tells each client why the node is unavailable, so that `cairn status` can distinguish a waiting
-/// node from a dead one.
+/// The client port of a node that is waiting to join. Its own thread answers each call with the
+/// reason, so that `cairn status` can distinguish a waiting node from a dead one.
 class StartupPort {
  public:
   /// Answers all calls with kUnavailable and `reason`. Returns the errors of NativePort::Open.
@@ -57,8 +56,8 @@ struct ClusterInfo {
 [[nodiscard]] Result<ClusterInfo> FetchClusterInfo(client::Client* client, NodeId self);
 
 /// Retries FetchClusterInfo until it succeeds. Meanwhile it periodically passes the reason to
-/// `warn`, and tells clients at the node's port that the node is waiting. `on_retry` may be null.
-/// Returns kUsage if the file lists no other node, or an error of NativePort::Open.
+/// `warn`, and keeps a StartupPort open. `on_retry` may be null. Returns kUsage if the file lists
+/// no other node, or an error of NativePort::Open.
 [[nodiscard]] Result<ClusterInfo> AwaitClusterInfo(
     const config::Cluster& cluster, NodeId self,
     const std::function<void(const std::string&)>& warn, const std::function<void()>& on_retry);

@@ -60,8 +60,8 @@ class Channel {
   virtual void AddChunk(const Message& chunk) = 0;
   virtual void EndMessage() = 0;
 
-  /// Runs `callback` when about `bytes` more can be sent (net::http::Exchange::WhenWritable), replacing
-  /// any pending callback. Senders wait for this before they fetch or build more data.
+  /// Runs `callback` when about `bytes` more can be sent (net::http::Exchange::WhenWritable), in
+  /// place of any pending callback. Senders wait for this before they fetch or build more data.
   virtual void AwaitCapacity(std::size_t bytes, CapacityCallback callback) = 0;
   /// Ends the call. An unfinished message is cut off, so that the client sees an error.
   virtual void End(const RpcStatus& status) = 0;

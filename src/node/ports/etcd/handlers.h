@@ -1,5 +1,6 @@
 #pragma once
-// The handlers of etcd's writes, leases and maintenance calls. methods.cc maps the calls to them.
+// The handlers of etcd's writes, leases and maintenance calls. methods.cc maps the calls to them,
+// and job.h states the contract of Serve. `port` must outlive each returned receiver.
 
 #include <memory>
 
@@ -11,7 +12,7 @@
 
 namespace cairn::ports::etcd {
 
-/// Serves etcd's Put, DeleteRange and Txn, and rejects the same requests that etcd rejects.
+/// Put, DeleteRange and Txn reject the same requests that etcd rejects.
 RpcStatus Serve(Job* job, const etcdserverpb::TxnRequest& request,
                 etcdserverpb::TxnResponse* response);
 /// May move the key and the value out of the request.
@@ -19,7 +20,6 @@ RpcStatus Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutRe
 RpcStatus Serve(Job* job, const etcdserverpb::DeleteRangeRequest& request,
                 etcdserverpb::DeleteRangeResponse* response);
 
-/// Serves etcd's Lease service, except for keep-alives.
 RpcStatus Serve(Job* job, const etcdserverpb::LeaseGrantRequest& request,
                 etcdserverpb::LeaseGrantResponse* response);
 RpcStatus Serve(Job* job, const etcdserverpb::LeaseRevokeRequest& request,
@@ -30,15 +30,13 @@ RpcStatus Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
 RpcStatus Serve(Job* job, const etcdserverpb::LeaseLeasesRequest& request,
                 etcdserverpb::LeaseLeasesResponse* response);
 
-// Serves Lease/LeaseKeepAlive. A client pipelines the keep-alives of all its leases on one stream.
-// Many are passed to the node at once, so that they share the leader's round trips to a majority.
-// Responses keep the order of the requests, and report a TTL of 0 for an unknown lease.
-
-/// Returns the receiver for one stream. `port` must outlive it.
+/// Returns the receiver for one Lease/LeaseKeepAlive stream, on which a client pipelines the
+/// keep-alives of all its leases. Many are passed to the node at once, so that they share the
+/// leader's round trips to a majority. Responses keep the order of the requests, and report a TTL
+/// of 0 for an unknown lease.
 [[nodiscard]] std::shared_ptr<Receiver> BeginKeepAlives(PortState* port,
                                                         std::shared_ptr<Channel> channel);
 
-/// Serves KV/Compact, and the alarm, defragment and hash calls of etcd's Maintenance service.
 RpcStatus Serve(Job* job, const etcdserverpb::CompactionRequest& request,
                 etcdserverpb::CompactionResponse* response);
 /// Lists NOSPACE for each full disk. The alarm clears itself, so deactivating it has no effect.
@@ -53,13 +51,10 @@ RpcStatus Serve(Job* job, const etcdserverpb::HashRequest& request,
 RpcStatus Serve(Job* job, const etcdserverpb::HashKVRequest& request,
                 etcdserverpb::HashKVResponse* response);
 
-// Serves Maintenance/Snapshot: the keys and leases as a file that etcd restores (snapshot_file.h).
-//
-// The call reads all keys, as fast as the disk can store them, before it sends anything. So a slow
-// client pins no state in the node, and can't lose its revision to compaction or pruning. As with a
-// backup, the client needs permission to read all keys.
-
-/// Returns the receiver for one call. `port` must outlive it.
+/// Returns the receiver for one Maintenance/Snapshot call, which sends the keys and leases as a
+/// file that etcd restores (snapshot_file.h). The client needs permission to read all keys. The
+/// call reads them all, as fast as the disk can store them, before it sends anything. So a slow
+/// client pins no state in the node, and can't lose its revision to compaction or pruning.
 [[nodiscard]] std::shared_ptr<Receiver> BeginSnapshot(PortState* port,
                                                       std::shared_ptr<Channel> channel);
 

@@ -1,5 +1,5 @@
 #pragma once
-// Serves etcd's Lock and Election services. Both are built on a queue of keys (api/ops/wait_in_queue.h).
+// Serves etcd's Lock and Election services. Both use a queue of keys (api/ops/wait_in_queue.h).
 
 #include "node/ports/etcd/job.h"
 #include "node/ports/etcd/rpc_status.h"

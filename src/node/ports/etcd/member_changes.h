@@ -13,7 +13,7 @@
 
 namespace cairn::ports::etcd {
 
-/// Parses the peer URLs with which etcd's clients give the address of a member.
+/// The address of a member, as etcd's clients give it.
 struct PeerUrl {
   std::string host = {};  ///< In lower case, and without brackets.
   std::uint16_t port = 0;

@@ -1,6 +1,6 @@
 #pragma once
 // PortState is what all calls at an etcd port share: access to the node, the configuration, and the
-// resource limits. Use it only on the port's thread.
+// resource limits. Use it, and the limiters declared here, only on the port's thread.
 
 #include <algorithm>
 #include <cstddef>
@@ -29,9 +29,9 @@
 
 namespace cairn::ports::etcd {
 
-/// WatchPacer limits the rate of watch messages at a port. A message costs the node and the client
-/// more than the events in it. So under load each watch gets fewer messages with more events in
-/// each, and the writes that cause them keep their speed.
+/// Limits the rate of watch messages at a port. A message costs the node and the client more than
+/// the events in it. So under load each watch gets fewer messages with more events in each, and the
+/// writes that cause them keep their speed.
 class WatchPacer {
  public:
   /// Records a sent message. Returns how long its watch must wait before the next message.
@@ -54,9 +54,9 @@ class WatchPacer {
   Micros next_send_time_ = 0;
 };
 
-/// StreamLimiter gives each client a share (core/engine/budget.h) of the connections, streams and
-/// request bodies that long-lived calls hold. The HTTP server limits these too, but it does not know
-/// the clients, and never closes a connection with an open call. Use it only on the port's thread.
+/// Gives each client a share (core/engine/budget.h) of the connections, streams and request bodies
+/// that long-lived calls hold. The HTTP server limits these too, but it does not know the clients,
+/// and never closes a connection with an open call.
 class StreamLimiter {
  public:
   explicit StreamLimiter(std::size_t max_connections);
@@ -118,7 +118,7 @@ struct PortState {
   /// Limits the writes that may return entries. A tiny request can produce a megabyte of result,
   /// which is held in three copies and can't be delayed once the write is applied.
   ConcurrencyLimiter result_limiter = ConcurrencyLimiter(64);
-  /// Limits the ranges that are not in ascending key order. Each holds up to ops::ScanQuery::memory.
+  /// Limits the sorted and reverse ranges. Each holds up to ops::ScanQuery::max_buffer_bytes.
   ConcurrencyLimiter sort_limiter = ConcurrencyLimiter(16);
   LockWaiters waiters = LockWaiters(0);  ///< EtcdPort sets the limit: half its connections.
   StreamLimiter stream_limiter = StreamLimiter(10'000);  ///< EtcdPort sets the limit.

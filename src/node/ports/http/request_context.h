@@ -22,8 +22,8 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   /// The op for a large reply starts only once the server has capacity for the reply.
   enum ReplySize : std::uint8_t { kSmall, kLarge };
 
-  /// `config`, `runner` and `feed` must outlive the context. For /receipt, which the etcd port also
-  /// serves, `config` and `feed` may be null.
+  /// `config`, `runner` and `feed` must outlive the context. For /receipt, /proof and /head, which
+  /// the etcd port also serves, `config` and `feed` may be null.
   RequestContext(net::http::ExchangePtr exchange, CallerPtr caller, const HttpConfig* config,
                  Runner* runner, EventFeed* feed);
 
