@@ -23,9 +23,9 @@ enum class ChangeRefusal : std::uint8_t {
   kLastVoter = 6,
   // With Code::kUnavailable.
   kChangeInProgress = 7,  ///< An earlier change is not complete, or the change could not be proved.
-  kNoQuorumLeft = 8,
-  kReadmissionPending = 9,
-  kBehind = 10,
+  kNoQuorumLeft = 8,      ///< The change could leave the cluster without a quorum.
+  kReadmissionPending = 9,  ///< A voter has lost its data and has not regained its vote yet.
+  kBehind = 10,             ///< The node is still catching up, or is not connected to the leader.
   // With Code::kUsage.
   kNoClusterKey = 11,  ///< A voter's cluster file lacks the cluster key.
   kLast = kNoClusterKey,

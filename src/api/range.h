@@ -91,14 +91,14 @@ struct RangePart {
   /// The store's revision at `slot`. kVersions: the revision of the next call; 0 at the end.
   /// kChanges: the last revision whose changes were all sent.
   Revision revision = 0;
-  std::uint32_t change_offset =
-      0;                   ///< kChanges: the changes of the next revision that were covered.
+  /// kChanges: the number of the next revision's changes that were covered.
+  std::uint32_t change_offset = 0;
   Revision compacted = 0;  ///< The first readable revision (api/compaction.h); 0: all are.
   /// kChanges with `with_previous`: the version that each entry replaced; an empty key if none.
   std::vector<Entry> previous = {};
 };
 
-/// Returns true if a node at revision `reached` needs a read point (R9) to serve the call. Changes
+/// Returns true if a node at revision `reached` needs a read point (Raft's read index, R9). Changes
 /// need none, as late ones are still in order; nor does a reached revision, which never changes.
 [[nodiscard]] bool NeedsReadPoint(const RangeCall& call, Revision reached);
 

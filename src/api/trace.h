@@ -19,9 +19,8 @@ inline constexpr std::uint32_t kTracePeers = 1;   ///< Elections and other peer 
 inline constexpr std::uint32_t kTraceBlocks = 2;  ///< Blocks: proposed, accepted, decided, fetched.
 inline constexpr std::uint32_t kTraceDisk = 4;    ///< Syncs to disk.
 inline constexpr std::uint32_t kTraceHeartbeats = 8;
-/// Extra data for the web page's timeline: writes, replies, the node's state, and the `detail` of
-/// other events. Contains keys and values. Users can't select it; released clients don't request
-/// it.
+/// Extra data for the web page's timeline: writes, replies, the node's state and other events'
+/// details, with keys and values. Users can't select it, and released clients don't request it.
 inline constexpr std::uint32_t kTraceReplay = 16;
 /// Excludes heartbeats, which are traced only on request.
 inline constexpr std::uint32_t kTraceAll = kTracePeers | kTraceBlocks | kTraceDisk;
@@ -60,7 +59,7 @@ enum class TraceEventType : std::uint8_t {
   kForwardWrite,
   kForwardRead,
   kForwardAnswer,
-  kAskMemory,
+  kAskMemory,  ///< Asks a peer why it suspects the sender of having lost durable state (R7).
   kTellMemory,
   kAskHead,
   kCosigned,
@@ -74,7 +73,7 @@ enum class TraceEventType : std::uint8_t {
   kMoreHeartbeats,
   // Further messages between nodes.
   kTakeOver,
-  kAskAges,
+  kAskAges,  ///< Asks for the ages of leases.
   kTellAges,
   kBase,
   kFetchPart,

@@ -51,8 +51,7 @@ struct TxnGet {
   bool keys_only = false;
   bool count_only = false;
   /// The revision to read at; 0 means the current one. An unreadable revision fails the
-  /// transaction. The result has no entries of a past revision: read them with a RangeCall, as they
-  /// never change.
+  /// transaction. The result omits past entries, which never change: read them with a RangeCall.
   Revision revision = 0;
 
   friend bool operator==(const TxnGet&, const TxnGet&) = default;

@@ -9,9 +9,10 @@
 
 namespace cairn::config {
 
-/// Sets `key` or `token_sha256` for the client `name`, or `key` for a node ("node2"). A new client
-/// gets `role`, which defaults to writer. Returns a description of the change. Returns kUsage if
-/// the client exists with different rights, or if its existing key would be overwritten.
+/// Writes `setting` ("key", or for a client "token_sha256") = `value` for the client or node
+/// ("node2") `name`, and returns a description of the change. A new client gets `role` (default:
+/// writer) and `prefix_lines` (PrefixLines in members_file.h). Returns kUsage if the client exists
+/// with different rights, or if a client's key would be overwritten.
 [[nodiscard]] Result<std::string> WriteCredential(const std::string& cluster_file,
                                                   const std::string& name, const std::string& role,
                                                   const std::string& prefix_lines,

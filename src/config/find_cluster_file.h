@@ -2,7 +2,7 @@
 // Finds the cluster file when neither --config nor $CAIRN_CONFIG is set. FindClusterFile
 // (cluster.h) uses the first match:
 //
-//   1  a local `cairn dev` (running_dev.h) of the working directory
+//   1  a local `cairn dev` (RunningDev::is_local) of the working directory
 //   2  ./cluster.toml
 //   3  ./data/cluster.toml, then ../data/cluster.toml relative to the binary, as in a checkout
 //   4  any `cairn dev` of the working directory, then a non-local one from elsewhere, unless this
@@ -31,7 +31,8 @@ struct SearchPaths {
   std::string system_file = kSystemClusterFile;
 };
 
-/// Applies the search order. Returns kUsage if there is no match, or if several `cairn dev` tie.
+/// Applies the search order. Returns kUsage if there is no match, if several `cairn dev` tie, or if
+/// ./cluster.toml is untrusted. Returns kUnavailable if a stopped `cairn dev` blocks step 4.
 [[nodiscard]] Result<std::string> SearchClusterFile(const SearchPaths& paths);
 
 /// Returns true if the file starts with `marker`, such as kInitMarker or kDevMarker.
@@ -40,10 +41,10 @@ struct SearchPaths {
 /// Returns true if `flag` or $CAIRN_CONFIG specifies the file.
 [[nodiscard]] bool IsClusterFileExplicit(const std::string& flag);
 
-/// Like FindClusterFile, but handles a `cairn dev` of another cluster that listens at an address of
-/// the file found by the search. Returns that `cairn dev`'s file if it was started in this
-/// directory, or if the search found a checkout's default file; otherwise returns kUsage. A `cairn
-/// dev` in a terminal that fell back to free ports is treated as if it had the default ports.
+/// Like FindClusterFile, but checks whether a `cairn dev` of another cluster uses the ports of the
+/// file that the search found. If so, returns that `cairn dev`'s file if it was started in this
+/// directory or the search found a checkout's default file, and otherwise kUsage. A non-local
+/// `cairn dev` that fell back to free ports is treated as if it had the default ports.
 [[nodiscard]] Result<std::string> FindClusterFileForClient(const std::string& flag);
 
 }  // namespace cairn::config

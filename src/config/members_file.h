@@ -1,5 +1,6 @@
 #pragma once
-// Converts between a cluster file's nodes and the chain's member table, and formats cluster files.
+// Converts between a cluster file's nodes and the chain's member table (base/common/members.h).
+// Also formats cluster files, and compares and summarizes the rights of their clients.
 
 #include <string>
 #include <string_view>
@@ -22,9 +23,9 @@ namespace cairn::config {
 /// the cluster key in its file, because the file's nodes no longer determine the genesis block.
 [[nodiscard]] bool HasMembershipChanged(const Members& members);
 
-/// Returns the file's entry for the node if it overrides the table's entry, otherwise null. An
-/// original table entry only reflects the first leader's file, and another file may specify a
-/// proxy, a copy of the cluster or a new key.
+/// Returns the file's entry for the node if the table still has the node's original address and
+/// key, otherwise null. These came from the first leader's file, so this file overrides them: it
+/// may name a proxy, a copy of the cluster or a new key.
 [[nodiscard]] const NodeAddress* OverridingEntry(const Members& members, NodeId node,
                                                  const Cluster& file);
 

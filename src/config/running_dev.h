@@ -1,6 +1,6 @@
 #pragma once
 // Lets other commands find a running `cairn dev`. A symbolic link in $XDG_STATE_HOME/cairn/dev
-// points to its folder, where it holds a lock on dev.lock, so a killed process is never found. It
+// points to its folder. The process locks dev.lock there, so a killed process is never found. It
 // claims its ports by binding abstract Unix sockets named after them. All users of the machine see
 // these claims, even while the nodes are down, and the kernel drops them when the process exits.
 
@@ -21,7 +21,7 @@ inline constexpr char kDevFolder[] = "cairn-dev";
 struct RunningDev {
   std::string folder;           ///< Absolute.
   std::string started_in = {};  ///< The working directory that it serves; empty if none.
-  bool is_local = false;        ///< Commands in other directories do not use it by default.
+  bool is_local = false;  ///< Runs with --free-ports or in the background; not found elsewhere.
 
   [[nodiscard]] std::string file() const { return folder + "/cluster.toml"; }
 };

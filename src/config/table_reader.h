@@ -15,6 +15,7 @@
 
 namespace cairn::config {
 
+/// Quotes and escapes the text for an error message. Returns kHiddenSecret if it may be a secret.
 [[nodiscard]] std::string Quoted(std::string_view text);
 /// Describes the value's type for error messages, such as "a whole number".
 [[nodiscard]] std::string DescribeType(const toml::node& node);

@@ -28,7 +28,7 @@ namespace cairn::json {
 /// count, bytes, and requests (summaries of the first few; only the first one has its value).
 [[nodiscard]] text::Json BlockSummary(const Block& block);
 
-/// Adds `"unchanged": true` to a block's JSON if its slot is in `unchanged`.
+/// Adds `"unchanged": true` if the block is in `unchanged`, the slots whose writes changed no key.
 [[nodiscard]] text::Json MarkUnchanged(text::Json block, const std::vector<Slot>& unchanged);
 
 }  // namespace cairn::json

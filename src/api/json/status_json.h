@@ -19,15 +19,15 @@ namespace cairn::json {
 ///   lost      decided blocks that the node is fetching again
 ///   verified  blocks that the node has read and verified again since it started
 ///   formed    the hash of block 1; null until the node knows it
-/// The fields installs, removed (a slot), listens (an address, see members_json.h) and differences
-/// (messages) appear only where they apply.
+/// The fields installs (progress of a checkpoint fetch), removed (a slot), listens (an address, see
+/// members_json.h) and differences (messages) appear only where they apply.
 [[nodiscard]] text::Json NodeJson(NodeId node, const api::StatusReport* report);
 
 /// Returns NodeJson with more fields for live views: words (the node's condition as a sentence),
-/// leader (0 if unknown), quorum, all_speak, ready (api/readiness.h) and faults (the note of each
-/// injected fault, by name). If the node reports its member table, adds members (id, role),
-/// members_at (the table's slot), former (id, slot of removal), leaving (the voter that an open
-/// change removes, or null) and waits (see api::MembersStatus; or null).
+/// leader (0 if unknown), quorum, all_speak (the highest version that all nodes support), ready
+/// (api/readiness.h) and faults (the note of each injected fault, by name). If the node reports its
+/// member table, adds members (id, role), members_at (the table's slot), former (id, slot of
+/// removal), leaving (the voter being removed, or null) and waits (api::MembersStatus, or null).
 [[nodiscard]] text::Json LiveNodeJson(NodeId node, const api::StatusReport* report);
 
 }  // namespace cairn::json

@@ -18,8 +18,8 @@ namespace cairn::json {
 
 /// Returns kUsage if the JSON does not have the form above.
 [[nodiscard]] Result<api::Transaction> ParseTransaction(const text::Json& json);
-/// Returns kUsage unless `all` is set exactly if `keys` is a range with an empty start. This stops
-/// an unset shell variable from deleting every key. `option` is how the user spells `all`.
+/// Keeps an unset shell variable from deleting every key: a range with an empty start needs `all`,
+/// and any other span forbids it. Returns kUsage otherwise, and names the flag as `option`.
 [[nodiscard]] Status CheckDeleteAll(const api::KeySpan& keys, bool all, const std::string& option);
 [[nodiscard]] text::Json TransactionJson(const api::Transaction& transaction);
 /// Returns the fields succeeded and results. Each result has count, more and entries.

@@ -16,7 +16,7 @@ class ListVersions final : public CompositeOp {
       : CompositeOp(timeouts), key_(std::move(key)), limit_(limit) {}
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  /// Return the last part's slot, and the first readable revision (0 if nothing is compacted).
+  /// These return the last part's slot, and the first readable revision (0: nothing is compacted).
   [[nodiscard]] Slot slot() const { return slot_; }
   [[nodiscard]] Revision compacted() const { return compacted_; }
 

@@ -37,7 +37,7 @@ class ScanStrategy : public CompositeOp {
       summary_.next = key;
     }
   }
-  /// Returns a query for [from, to). At the current revision, the node keeps a snapshot for more.
+  /// Returns a query for [from, to). A read of the current revision pins a snapshot at the node.
   [[nodiscard]] ScanQuery Subquery(std::string from, std::string to,
                                    const ScanShape& read_shape) const {
     ScanQuery subquery = query_;

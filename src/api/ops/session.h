@@ -1,13 +1,14 @@
 #pragma once
 // A client's session lets the cluster recognize retries (R10, core/kv/sessions.h). A client port
-// keeps one session for each author. Not thread-safe.
+// keeps one session for each author. Not thread-safe. Each request carries first_open, the oldest
+// sequence number in flight, and the session's base, a slot decided before the session began. The
+// base shows the cluster that the session is not one that it has evicted.
 //
 // A write that ends with an unknown outcome is abandoned, and a copy may still be in flight. The
-// cluster rejects that copy once it has applied a request of the session with a greater first_open.
-// Two rules keep later writes from overtaking an abandoned write:
+// cluster rejects that copy once it has applied a fence: a request of the session with a greater
+// first_open. Two rules keep later writes from overtaking an abandoned write:
 // - A new write waits until all writes before the abandoned one have ended.
-// - The session is not renewed until a request with a greater first_open is decided, or the cluster
-//   has evicted the session.
+// - The session is not renewed until a fence is decided, or the cluster has evicted the session.
 
 #include <functional>
 #include <optional>
@@ -29,7 +30,7 @@ inline constexpr Micros kSessionIdleTimeout = 15'000'000;
 
 class Session {
  public:
-  /// How a new session obtains its base, which is a decided slot.
+  /// How a new session obtains its base.
   enum class BaseSource : std::uint8_t {
     kByHello,   ///< The first write sends Hello to the node.
     kByDriver,  ///< The driver calls StampBase before each transmission.

@@ -1,15 +1,14 @@
 #pragma once
-// Runs a transaction and outputs its complete result. A node's own result is limited in size and
-// omits gets at past revisions, so the op reads the rest after the commit, as each operation saw
-// it.
+// Runs a transaction and outputs its complete result. A node's result is limited in size and omits
+// gets at past revisions, so the op reads the rest after the commit, as each operation saw it.
 //
 // The outputs follow the executed operations in order; a nested transaction precedes its own
 // operations. Each operation has at least one output. The op succeeds whether or not the
 // comparisons held. After the commit it retries for Timeouts::past_read_timeout, and never ends
 // with kUnavailable.
 //
-// Nodes drop old results (core/kv/recent_results.h). The op then rebuilds the result from past
-// revisions, or ends with kUnknownOutcome if a nested transaction, or a delete but no put, ran.
+// Nodes evict old results (core/kv/recent_results.h). The op then rebuilds the result from past
+// revisions, but ends with kUnknownOutcome after a nested transaction, or deletes without a put.
 
 #include <memory>
 #include <optional>
@@ -54,7 +53,7 @@ class Transact final : public CompositeOp {
 
   /// Describes the current output.
   [[nodiscard]] const OutputInfo& output_info() const { return output_info_; }
-  /// Is false with RunAsRead. Like succeeded() and answer(), it is final before the first output.
+  /// Always false with RunAsRead. Like succeeded() and answer(), final before the first output.
   [[nodiscard]] bool applied() const override { return applied_ && !stale_read_.has_value(); }
   [[nodiscard]] bool succeeded() const { return answer_.code == Code::kOk; }
   /// Returns the node's answer, with revision and slot but no value. Also set after a refusal.

@@ -43,7 +43,7 @@ class WaitInQueue final : public CompositeOp {
   WaitInQueue(Session* session, QueueOptions options, const Timeouts& timeouts = {});
 
   [[nodiscard]] const std::string& key() const { return key_; }
-  /// After success, return the key's creation revision, and a revision at which the key was first.
+  /// After success, these return the key's creation revision and a revision at which it was first.
   [[nodiscard]] Revision created() const { return created_; }
   [[nodiscard]] Revision revision() const { return revision_; }
 

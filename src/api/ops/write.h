@@ -30,7 +30,7 @@ class Write final : public Op {
   [[nodiscard]] bool applied() const override;
   /// The request's `client` is 0 until it has a sequence number.
   [[nodiscard]] Request& request() { return std::get<api::Write>(call_).request; }
-  /// Sets api::Write::may_read_result.
+  /// Hints that the caller may read the rest of the result from past revisions (api::Write).
   void ExpectToReadResult() { std::get<api::Write>(call_).may_read_result = true; }
 
   // A driver with several transmissions in flight replaces Next by AssignSequence, then StampBase,

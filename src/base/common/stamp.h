@@ -20,8 +20,8 @@ struct Stamp {
 /// What the sender has seen of the receiver's earlier process runs.
 struct SeenStamp {
   Incarnation incarnation = 0;  ///< 0 if the sender has seen nothing.
-  std::uint64_t suspect_run_id =
-      0;                      ///< The run that is suspected of having lost commits; 0 if none.
+  /// The run that is suspected of having lost commits; 0 if none.
+  std::uint64_t suspect_run_id = 0;
   std::uint64_t run_id = 0;   ///< The unsuspected run with the most commits.
   std::uint64_t commits = 0;  ///< The commit count of `run_id`.
 

@@ -37,8 +37,8 @@ inline constexpr ClusterVersion kNewestVersion = kFifthVersion;
 /// Returns nullopt unless the request is a well-formed kVersion. May exceed kNewestVersion.
 [[nodiscard]] std::optional<ClusterVersion> ParseVersionRequest(const Request& request);
 
-/// `blocks_in_doubt` counts the blocks just before this request's block that were kept although no
-/// node knew them to be decided.
+/// Returns the kSkip with which a restore or recovery raises the revision. `blocks_in_doubt` counts
+/// the blocks just before its block that were kept although no node knew them to be decided.
 [[nodiscard]] Request MakeSkipRequest(Revision to, Slot blocks_in_doubt = 0);
 /// Returns the target revision, or nullopt unless the request is a well-formed kSkip.
 [[nodiscard]] std::optional<Revision> ParseSkipRequest(const Request& request,

@@ -53,7 +53,7 @@ struct LinkKeys {
 /// Returns the first 16 bytes of the key, which identify its holder in the chain.
 [[nodiscard]] Author AuthorOf(const PublicKey& key);
 
-/// Recognizes the names node1 to node9, which are reserved for the keys and certificates of nodes.
+/// Returns true for node1 to node9, the names reserved for the keys and certificates of nodes.
 [[nodiscard]] inline bool IsNodeName(std::string_view name) {
   return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
 }

@@ -24,8 +24,8 @@ inline constexpr std::size_t kBucketHeaderBytes = 16;
 /// The used size of a meta page.
 inline constexpr std::size_t kMetaBytes = 80;
 inline constexpr std::size_t kMetaChecksumOffset = 72;
-inline constexpr std::size_t kSignatureBytes =
-    kPageHeaderBytes + 4;  ///< Up to the end of the magic.
+/// The bytes up to the end of the magic.
+inline constexpr std::size_t kSignatureBytes = kPageHeaderBytes + 4;
 /// The page size is the memory page size of the machine that created the file.
 inline constexpr std::uint32_t kMinPageBytes = 512;
 inline constexpr std::uint32_t kMaxPageBytes = 64 * 1024;
