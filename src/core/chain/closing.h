@@ -37,11 +37,11 @@ inline constexpr Micros kRevisionTick = 10;
 
 /// Returns the revision to skip to at the wall-clock time `wall`. `highest` is the highest revision
 /// known to have been issued; if it has more than 14 digits, the result counts microseconds since
-/// 1970. Returns kUsage if the result would not exceed `highest` or would be too large for JSON.
+/// 1970. Returns kUsage if `wall` is not in 2026 to 2111, or the result would not exceed `highest`.
 [[nodiscard]] Result<Revision> RevisionFromClock(Micros wall, Revision highest);
 /// Returns the wall-clock time for which RevisionFromClock yields `revision`.
 [[nodiscard]] Micros TimeOfRevision(Revision revision);
-/// Returns kUsage if the clock is evidently not set: `wall` is later than neither kMinClockTime nor
+/// Returns kUsage if the clock is evidently not set: `wall` is at or before both kMinClockTime and
 /// `time`, the time of the block at `slot`.
 [[nodiscard]] Status CheckClock(Micros wall, Slot slot, Micros time);
 

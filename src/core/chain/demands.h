@@ -48,13 +48,14 @@ struct ProofGroup {
 
 /// The user's demands, as set by the command-line flags of the same meaning.
 struct Demands {
-  bool newest = false;
-  std::optional<std::string> prefix = {};
-  std::vector<std::string> absent = {};
-  bool append_only = false;
-  std::optional<Revision> at = {};  ///< If unset, `absent` and `append_only` imply `newest`.
-  std::set<std::pair<Revision, std::string>> accepted_changes = {};  ///< Revisions and keys.
-  std::vector<RevisionGap> accepted_gaps = {};
+  bool newest = false;  ///< The proof is for its head's revision, and no known head is newer.
+  std::optional<std::string> prefix = {};  ///< The proof covers all keys with this prefix.
+  std::vector<std::string> absent = {};    ///< These keys do not exist.
+  bool append_only = false;                ///< No key was ever overwritten or deleted.
+  /// The proof is for this revision. If unset, `absent` and `append_only` imply `newest`.
+  std::optional<Revision> at = {};
+  std::set<std::pair<Revision, std::string>> accepted_changes = {};  ///< Exempt from `append_only`.
+  std::vector<RevisionGap> accepted_gaps = {};  ///< Revisions that no proof has to show.
 };
 /// Returns kIntegrity if the group's status is an error or a demand is not met. Returns kUsage if a
 /// demand does not apply to this kind of proof.

@@ -1,6 +1,6 @@
 #pragma once
-// Formats, signs and verifies heads. A head identifies the history (history_tree.h) at one size. It
-// is a C2SP checkpoint, which is a signed note (note.h) of three lines:
+// Formats, signs and verifies heads. A head identifies the history (history_tree.h) at one size.
+// Its format is that of transparency logs (C2SP tlog-checkpoint), a signed note (note.h):
 //
 //   <origin>            the cluster key: "cairn/" and the hash of the first block with signers
 //   <size>              the head covers the blocks 0 … size - 1

@@ -2,8 +2,8 @@
 // The history is a Merkle tree (merkle.h) whose leaf s is made from the hash of block s. Its root
 // at size n commits to the blocks [0, n), so one signed root can prove any of them.
 //
-// The hashes are stored in levels. Entry i of level L is the root over the leaves [i * 256^L, (i +
-// 1) * 256^L), so each level is an append-only array, and 256 entries form a tile as in C2SP's
+// The hashes are stored in levels. Entry i of level L is the root over the i-th run of 256^L
+// leaves, so each level is an append-only array, and 256 entries form a tile as in C2SP's
 // tlog-tiles. The levels suffice to compute any proof at any past size.
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 #pragma once
-// Formats and parses C2SP signed notes: a text, an empty line, and one line per signature:
+// Formats and parses signed notes (c2sp.org): a text, an empty line, and one line per signature:
 //
 //   — <name> <base64 of the payload>       payload   4 bytes, key id | signature
 //

@@ -33,8 +33,8 @@ struct TrustAnchors {
   /// Appended to the error that asks the user to accept a recovery, to say where else to pass it.
   std::string advice = {};
   // Only Audit (audit.h) uses the remaining fields.
-  std::shared_ptr<const VerifiedProof> kept_proof =
-      nullptr;                                  ///< A proof that was verified earlier.
+  /// A proof that was verified earlier.
+  std::shared_ptr<const VerifiedProof> kept_proof = nullptr;
   std::set<std::uint64_t> unlinked_sizes = {};  ///< Sizes of heads that need no consistency path.
 };
 
@@ -72,8 +72,8 @@ struct Continuation {
   std::vector<std::uint64_t> unlinked_sizes = {};  ///< Sizes of the heads that had no path.
   Revision next_revision = 0;                      ///< See Audit::NextRevision.
   std::optional<RecoveryId> recovery = {};         ///< The last recovery that the kept file claims.
-  Head baseline =
-      {};  ///< The kept head or earlier proof's head that the proof was checked against.
+  /// The kept head, or an earlier proof's head, against which the proof was checked.
+  Head baseline = {};
   Slot baseline_list = 0;  ///< The slot of the list from which the proof's lists were confirmed.
   Slot last_list = 0;      ///< The slot of the list that signed the proof.
 };
@@ -91,8 +91,8 @@ struct VerifiedProof {
   // These slots are 0 if there is no such block. CheckAgainstKnownHead (known_head.h) updates them.
   Slot abandoned_at = 0;   ///< A recovery that this history reaches past but does not contain.
   Slot superseded_at = 0;  ///< An accepted recovery after the head.
-  Slot retired_at =
-      0;  ///< The first key change after the head; `retired_time` is its block's time.
+  /// The first key change after the head; `retired_time` is its block's time.
+  Slot retired_at = 0;
   Micros retired_time = 0;
   // CheckAgainstKnownHead also sets these.
   bool is_older = false;        ///< The head is older than the known head.
@@ -110,7 +110,7 @@ struct VerifiedProof {
 /// Returns the cluster key and the recoveries that the proof itself claims. They are unverified:
 /// the user must compare them with trusted values.
 [[nodiscard]] TrustAnchors ClaimedAnchors(const Proof& proof);
-/// Returns the renewal (step 2 of the first leg) before which the proof omits signer lists, if any.
+/// Returns the renewal (recovery.h) before which the proof omits signer lists, if there is one.
 [[nodiscard]] std::optional<RecoveryId> FindRenewal(const Proof& proof);
 /// Verifies a proof. Returns kIntegrity, describing the first defect, if the proof is invalid.
 [[nodiscard]] Result<VerifiedProof> CheckProof(const Proof& proof, const TrustAnchors& trusted);

@@ -20,8 +20,7 @@
 // Numbers are little-endian, and each key has a u32 length prefix. The entries are all keys in
 // [from, to), where an empty `to` means no limit; if `next` is not empty, they end before that key.
 // The events are all puts and deletes in that range, from the start position to the last revision
-// or the next part. They start at revision 1 (the empty store) only if nothing was pruned or
-// imported.
+// or the next part. They start at revision 1 (the empty store) only without pruning or an import.
 
 #include <compare>
 #include <cstdint>

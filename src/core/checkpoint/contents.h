@@ -81,9 +81,7 @@ struct Tile {
 /// does not match its entry in the level above, or a kept block does not match its leaf.
 [[nodiscard]] Result<chain::HistoryTree> CheckHistory(const FileReader& file);
 
-// Adapts a checkpoint file to kv::Base, so that reads of past revisions can use it.
-
-/// Returns a base that holds a copy of `file`. Fails if ReadRevision fails.
+/// Adapts a copy of `file` to kv::Base, for reads of past revisions. Fails if ReadRevision fails.
 [[nodiscard]] inline Result<kv::Base> MakeBase(const FileReader& file) {
   const Result<Revision> revision = ReadRevision(file);
   CAIRN_RETURN_IF_ERROR(revision.status());

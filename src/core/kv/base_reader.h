@@ -22,7 +22,7 @@ class BaseReader {
 
   [[nodiscard]] const Base& base() const { return base_; }
   /// Returns the key's entry, kIntegrity if the base lacks the key, or the error of the scan. Adds
-  /// the approximate cost of the read to `read_bytes`.
+  /// the approximate cost of the read to `bytes_read`.
   [[nodiscard]] Result<api::Entry> Get(std::string_view key, std::size_t* bytes_read);
 
  private:

@@ -37,8 +37,9 @@ struct RecordHead {
   Revision created = 0;       ///< Revision of the first put (etcd: create_revision).
   std::uint64_t version = 0;  ///< Number of puts since the creation.
   std::uint64_t lease = 0;    ///< 0: none.
-  bool placed = false;        ///< Only in old states: storage/migration/external_values.h.
-  bool separate = false;      ///< The value is stored in another row.
+  /// Old states only: the value is a location in a file (storage/migration/external_values.h).
+  bool placed = false;
+  bool separate = false;  ///< The value is stored in another row.
 
   friend bool operator==(const RecordHead&, const RecordHead&) = default;
 };

@@ -4,7 +4,7 @@
 // base. These requests (base/common/retention.h) change it:
 //
 //   kRetain      sets the policy. It withdraws the pending checkpoint if it changes drop_hashes, or
-//                if the policy is "all" and no admin ordered that checkpoint
+//                if the policy is "all" and no admin forced that checkpoint
 //   kCheckpoint  replaces the pending checkpoint. It must be alone in its block
 //   kPrune       makes the pending checkpoint the agreed one. It must name that checkpoint
 //
@@ -38,7 +38,7 @@ struct Retention {
   Slot enabled_at = 0;   ///< Slot of the kVersion that raised the version to 3 or above.
   Slot hashes_from = 0;  ///< Slot of the last checkpoint agreed under drop_hashes, or 0.
   Checkpoint pending = {};
-  bool ordered = false;  ///< See CheckpointRecord.
+  bool ordered = false;  ///< An admin forced the pending checkpoint with `cairn prune`.
   Checkpoint agreed = {};
   Hash digest = {};    ///< The agreed checkpoint's digest.
   Slot agreed_at = 0;  ///< Slot of the agreed checkpoint's kPrune.

@@ -18,9 +18,9 @@
 
 namespace cairn::kv {
 
-/// A cache of key ranges that are known to have no entries. A scan steps over tombstones one by one,
-/// and a transaction can't be split into parts. With the gaps cached, transactions step over each
-/// tombstone only once. Nodes cache different gaps, which changes no result (R11).
+/// A cache of key ranges that are known to have no entries. A scan steps over each tombstone, and a
+/// transaction can't be split into parts. With the gaps cached, transactions step over a tombstone
+/// only once. Nodes cache different gaps, which changes no result (R11).
 class Gaps {
  public:
   /// Records that [from, to) has no entries. Requires: from < to.
@@ -72,8 +72,7 @@ struct EntryView {
 /// the table.
 void ScanEntries(const TableView& table, std::string_view from, std::string_view to,
                  const std::function<bool(const EntryView& entry)>& visit);
-/// Works like ScanEntries, but may stop early and return the key to resume at
-/// (TableView::ScanSome).
+/// Like ScanEntries, but may stop early and return the key to resume at (TableView::ScanSome).
 [[nodiscard]] std::string ScanSomeEntries(const TableView& table, std::string_view from,
                                           std::string_view to,
                                           const std::function<bool(const EntryView& entry)>& visit,

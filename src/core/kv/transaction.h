@@ -17,7 +17,7 @@ namespace cairn::kv {
 
 struct TransactionOutcome {
   /// kOk, or kConditionFailed if `otherwise` ran. With these other codes, nothing was applied:
-  ///  - kTooLarge: the checks exceed a TxnBudget, or a limit of cluster version 1 is exceeded.
+  ///  - kTooLarge: the checks exceed kMaxTxnKeys, kMaxTxnBytes or a limit of cluster version 1.
   ///  - kNoLease: a put names a lease that does not exist for the author.
   ///  - kNotFound: a put keeps the value or the lease of an absent key.
   ///  - kCompacted, kFutureRevision: a get names a revision that can't be read.

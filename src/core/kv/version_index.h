@@ -59,8 +59,8 @@ struct ValueLocation {
 struct Version {
   Revision revision = 0;
   Slot slot = 0;
-  std::uint32_t change_index =
-      0;  ///< In the block's inline changes; higher indexes name its chunks.
+  /// In the block's inline changes; higher indexes name its chunks.
+  std::uint32_t change_index = 0;
   Revision created = 0;
   std::uint64_t version = 0;  ///< 0 if the key was deleted.
   std::uint64_t lease = 0;

@@ -40,7 +40,7 @@
 //     confirmed, after the read arrived, that the leader's ballot is the greatest it has promised
 //     (leader.h). A follower that forwards a read confirms in the same message.
 // R10 Each request is applied once (core/kv/sessions.h).
-// R11 Time enters the state only through blocks.
+// R11 The state depends only on the blocks. In particular, time enters it only through blocks.
 // R12 The chain determines the members (base/common/members.h). C(s) is the set of voters, each as
 //     (node, incarnation), by the chain up to and including block s. C(0) is the genesis block's
 //     nodes in any incarnation. D is a node's decided slot. Only a set's members count (quorum.h).
