@@ -23,7 +23,7 @@
 namespace cairn::node {
 namespace {
 
-/// Implements ports::etcd::Facts::find_node. `host` is in lower case.
+/// Implements ports::etcd::ServerConfig::find_node. `host` is in lower case.
 Result<Member> FindNodeInClusterFile(const std::string& path, const std::string& host,
                                      std::uint16_t peer_port) {
   const Result<config::Cluster> file = config::LoadCluster(path);

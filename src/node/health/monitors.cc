@@ -64,7 +64,8 @@ void Monitors::AddHostNotes(std::vector<std::string>* notes) const {
 void Monitors::SetMetrics(Metrics* metrics) {
   const Scrub& scrub = storage_.scrub();
   metrics->Set(Metric::kDiskFree, storage_.disk().free_bytes());
-  if (std::exchange(scrub_passes_, scrub.passes()) != scrub.passes()) {
+  if (const std::uint64_t passes = scrub.passes(); passes != scrub_passes_) {
+    scrub_passes_ = passes;
     metrics->Set(Metric::kScrubPasses, scrub_passes_);
     metrics->Set(Metric::kScrubTime, system::WallNow() / kSecond);
   }
