@@ -24,19 +24,19 @@ namespace {
 
 /// Returns 0 only if there is a leader with a majority, and no nodes are known to disagree.
 int RunStatus(const Invocation& command) {
-  const client::ClusterReports survey = client::PollAllNodes(*command.client);
-  const Summary summary = Summarize(survey.members);
+  const client::ClusterReports reports = client::PollAllNodes(*command.client);
+  const Summary summary = Summarize(reports.members);
   if (command.json && command.streams.console_client != nullptr) {
     ReportResult(command, {"status", {}, {}}, client::ToOperationResult(summary.problem), "");
   }
   if (command.json) {
-    *command.streams.out << text::Dump(StatusJson(survey.members, summary, survey.non_members))
+    *command.streams.out << text::Dump(StatusJson(reports.members, summary, reports.non_members))
                          << "\n";
     for (const std::string& warning : summary.warnings) {
       *command.streams.err << "!!! " << warning << "\n";
     }
   } else {
-    *command.streams.out << StatusText(survey.members, summary, survey.non_members);
+    *command.streams.out << StatusText(reports.members, summary, reports.non_members);
   }
   return FinishOutput(command.streams, summary.problem.code());
 }

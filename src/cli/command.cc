@@ -130,7 +130,7 @@ CLI::Validator LeaseSeconds() {
   return {check, ""};
 }
 
-CLI::Option* AddAfter(CLI::App* command, TrustArgs* args) {
+CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args) {
   CLI::Option* after = command
                            ->add_option("--after", args->after,
                                         "a head or proof that you have verified; the proof must "
@@ -148,8 +148,8 @@ CLI::Option* AddAfter(CLI::App* command, TrustArgs* args) {
   return after;
 }
 
-CLI::Option* AddAt(CLI::App* command, const std::shared_ptr<CommandArgs>& args, const char* name,
-                   const char* description) {
+CLI::Option* AddRevisionOption(CLI::App* command, const std::shared_ptr<CommandArgs>& args,
+                               const char* name, const char* description) {
   return command
       ->add_option_function<Revision>(
           name, [args](const Revision& revision) { args->at = revision; }, description)

@@ -47,7 +47,7 @@ struct CommandArgs {
   bool previous = false;
   std::string lease;
   std::uint32_t ttl = 0;       // Seconds; 0 means no new lease.
-  std::optional<Revision> at;  // The revision that AddAt sets.
+  std::optional<Revision> at;  // The revision that AddRevisionOption sets.
   // Proofs.
   std::string receipt_file;    // The file for the receipt.
   std::string receipt_target;  // SLOT, SLOT:INDEX or "refresh".
@@ -86,10 +86,10 @@ CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* 
 /// Rejects a lease's TTL unless it is a whole number of seconds, from 1 s to 365 days.
 [[nodiscard]] CLI::Validator LeaseSeconds();
 /// Adds an option that takes a revision and stores it in `args->at`.
-CLI::Option* AddAt(CLI::App* command, const std::shared_ptr<CommandArgs>& args, const char* name,
-                   const char* description);
+CLI::Option* AddRevisionOption(CLI::App* command, const std::shared_ptr<CommandArgs>& args,
+                               const char* name, const char* description);
 /// Adds --after (the proof file that an audit continues) and --accept-unlinked. Returns the former.
-CLI::Option* AddAfter(CLI::App* command, TrustArgs* args);
+CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args);
 /// Adds a key or value that is taken exactly as typed; the parser's conversion would change some.
 void AddBytes(CLI::App* command, const char* name, std::string* bytes, const char* description);
 /// Rejects an empty argument, as from an unset shell variable. `hint` says what to write instead.

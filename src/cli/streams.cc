@@ -70,7 +70,7 @@ Streams RealStreams() {
 }
 
 std::string FormatValueForOutput(const Streams& streams, const std::string& value) {
-  return ShownValue(streams.to_terminal, value);
+  return QuoteIfTerminal(streams.to_terminal, value);
 }
 
 void AddGlobalOptions(CLI::App* command, GlobalOptions* global) {

@@ -53,7 +53,7 @@ std::string ResolvePath(const std::string& folder, const std::string& path) {
 
 }  // namespace
 
-Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
+Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& table_name,
                                     const TableReader& reader, const std::string& folder) {
   keys::TlsFiles files;
   if (!table.contains("http_cert") && !table.contains("http_key")) {
@@ -61,7 +61,8 @@ Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string&
   }
   for (const auto& [key, file] :
        {std::pair("http_cert", &files.certificate), std::pair("http_key", &files.key)}) {
-    const Result<std::string> path = reader.Require<std::string>(table, name, key, "\"http.pem\"");
+    const Result<std::string> path =
+        reader.Require<std::string>(table, table_name, key, "\"http.pem\"");
     CAIRN_RETURN_IF_ERROR(path.status());
     *file = ResolvePath(folder, path.value());
   }

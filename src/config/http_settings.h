@@ -13,7 +13,8 @@ namespace cairn::config {
 
 /// Returns the paths in `http_cert` and `http_key`, which are empty if the table has neither.
 /// Relative paths start at `folder`, the cluster file's folder.
-[[nodiscard]] Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table, const std::string& name,
+[[nodiscard]] Result<keys::TlsFiles> ReadTlsFiles(const toml::table& table,
+                                                  const std::string& table_name,
                                                   const TableReader& reader,
                                                   const std::string& folder);
 

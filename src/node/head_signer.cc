@@ -118,8 +118,8 @@ void HeadSigner::Tick() {
   }
   replica::Heads& heads = replica_->heads();
   storage::Ledger& ledger = *durable_->ledger;
-  if (heads.missing_slot() != 0 &&
-      storage::HoleAt(ledger.holes(), heads.missing_slot()) == nullptr) {
+  if (heads.unreadable_slot() != 0 &&
+      storage::HoleAt(ledger.holes(), heads.unreadable_slot()) == nullptr) {
     heads.SetSigners(replica::ReadSigners(durable_->machine->signers().last_slot, [&](Slot slot) {
       const Result<BlockPtr> block = ledger.Read(slot);
       return block.ok() ? block.value() : nullptr;
@@ -130,7 +130,7 @@ void HeadSigner::Tick() {
     logged_long_proofs_ = heads.AreProofsLong();
     if (logged_long_proofs_) {
       spdlog::warn(heads.LongProofsWarning());
-    } else if (heads.missing_slot() == 0) {
+    } else if (heads.unreadable_slot() == 0) {
       spdlog::info(
           "new proofs are short again; `cairn key recover` prints the value that offline verifiers "
           "need");

@@ -50,7 +50,7 @@ ports::etcd::ServerConfig MakeEtcdConfig(const config::Cluster& cluster, NodeId 
                                          const storage::DataDirectory& directory,
                                          const std::shared_ptr<Metrics>& metrics,
                                          const std::shared_ptr<EtcdMetrics>& etcd_metrics) {
-  ports::etcd::ServerConfig facts{
+  ports::etcd::ServerConfig port_config{
       .self = self,
       .cluster = directory.identity().cluster,
       .scratch_directory = directory.path(),
@@ -58,15 +58,15 @@ ports::etcd::ServerConfig MakeEtcdConfig(const config::Cluster& cluster, NodeId 
       .metrics = [metrics, etcd_metrics] { return metrics->Text() + etcd_metrics->Text(); },
       .quota = [etcd_metrics] { return etcd_metrics->quota(); }};
   if (cluster.etcd_progress_seconds) {
-    facts.progress_interval = *cluster.etcd_progress_seconds * kSecond;
+    port_config.progress_interval = *cluster.etcd_progress_seconds * kSecond;
   }
   for (NodeId node = 1; node <= kMaxNodes; ++node) {
     // A node that is not in the file is assumed to use TLS if this node does.
     if (cluster.Find(cluster.Find(node) != nullptr ? node : self)->tls.enabled()) {
-      facts.tls_nodes.insert(node);
+      port_config.tls_nodes.insert(node);
     }
   }
-  return facts;
+  return port_config;
 }
 
 }  // namespace
@@ -88,20 +88,20 @@ ports::StartFacts MakeStartFacts(const DurableState& durable) {
 
 ports::HttpConfig MakeHttpConfig(const config::Cluster& cluster, NodeId self,
                                  std::uint16_t dev_port) {
-  ports::HttpConfig facts;
-  facts.self = self;
-  facts.cluster_name = cluster.name;
-  facts.allow_faults = cluster.allow_faults;
-  facts.has_keys = cluster.has_keys();
-  facts.describe_author = [cluster](const Author& author) {
+  ports::HttpConfig port_config;
+  port_config.self = self;
+  port_config.cluster_name = cluster.name;
+  port_config.allow_faults = cluster.allow_faults;
+  port_config.has_keys = cluster.has_keys();
+  port_config.describe_author = [cluster](const Author& author) {
     return config::AuthorText(cluster, author);
   };
-  facts.sites.resize(kMaxNodes + 1);
-  facts.sites[0] = {"127.0.0.1", dev_port};
+  port_config.sites.resize(kMaxNodes + 1);
+  port_config.sites[0] = {"127.0.0.1", dev_port};
   for (const config::NodeAddress& node : cluster.nodes) {
-    facts.sites.at(node.id) = {node.host, node.http_port, node.tls.enabled(), node.http_urls};
+    port_config.sites.at(node.id) = {node.host, node.http_port, node.tls.enabled(), node.http_urls};
   }
-  return facts;
+  return port_config;
 }
 
 std::shared_ptr<EtcdMetrics> MakeEtcdMetrics(std::shared_ptr<const Metrics> native_metrics,
@@ -130,27 +130,27 @@ std::unique_ptr<ports::ClientPort> AddHttpPorts(
   std::vector<std::unique_ptr<ports::ClientPort>> client_ports;
   client_ports.push_back(std::move(native_port));
   if (address.http_port != 0) {
-    ports::HttpConfig facts = MakeHttpConfig(cluster, self, node_options.dev_port);
-    facts.metrics = [metrics] { return metrics->Text(); };
-    facts.read_log = node_options.read_log;
-    facts.start = start;
-    facts.tls = tls;
-    facts.listen_host = listen;
-    facts.max_connections = limits.http;
-    facts.checks_users = checks_users;
-    client_ports.push_back(std::make_unique<ports::HttpPort>(facts, warn));
+    ports::HttpConfig port_config = MakeHttpConfig(cluster, self, node_options.dev_port);
+    port_config.metrics = [metrics] { return metrics->Text(); };
+    port_config.read_log = node_options.read_log;
+    port_config.start = start;
+    port_config.tls = tls;
+    port_config.listen_host = listen;
+    port_config.max_connections = limits.http;
+    port_config.checks_users = checks_users;
+    client_ports.push_back(std::make_unique<ports::HttpPort>(port_config, warn));
   }
   if (address.etcd_port != 0) {
-    ports::etcd::ServerConfig facts =
+    ports::etcd::ServerConfig port_config =
         MakeEtcdConfig(cluster, self, directory, metrics, etcd_metrics);
-    facts.extra_ports = node_options.crash_test_ports.value_or(std::vector<std::uint16_t>());
+    port_config.extra_ports = node_options.crash_test_ports.value_or(std::vector<std::uint16_t>());
     const auto open = [&](std::uint16_t port) {
       const ports::EtcdPort::ListenOptions endpoint{listen, port,        cluster.has_keys(),
                                                     tls,    limits.etcd, checks_users};
-      client_ports.push_back(std::make_unique<ports::EtcdPort>(facts, endpoint, warn));
+      client_ports.push_back(std::make_unique<ports::EtcdPort>(port_config, endpoint, warn));
     };
     open(address.etcd_port);
-    std::ranges::for_each(facts.extra_ports, open);
+    std::ranges::for_each(port_config.extra_ports, open);
   }
   if (cluster.allow_faults && node_options.crash_test_ports) {
     return std::make_unique<Interceptor>(

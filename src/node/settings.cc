@@ -127,7 +127,7 @@ Settings::Settings(config::Cluster cluster, const DurableState* durable, net::Pe
 
 void Settings::ApplyContacts(bool new_clients) {
   const replica::Contacts& contacts = replica_->contacts();
-  contacts_version_ = contacts.number;
+  contacts_version_ = contacts.generation;
   replica_->SetLacksClusterKey(LacksClusterKey());
   PeerPlan plan = PlanPeers(contacts, cluster_, identity().node, identity().incarnation);
   peers_->SetPeers(std::move(plan.peers), std::move(plan.former));

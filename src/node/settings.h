@@ -60,7 +60,7 @@ class Settings {
   /// Updates the ports if the replica's contacts have changed. Call it before the first turn and
   /// after each turn.
   void SyncMembers() {
-    if (replica_->contacts().number != contacts_version_) {
+    if (replica_->contacts().generation != contacts_version_) {
       ApplyContacts(contacts_version_ == 0);
     }
   }
@@ -95,7 +95,7 @@ class Settings {
   ports::ClientPort* port_;
   replica::Replica* replica_;
   CertificateMonitor* certificates_;
-  std::uint64_t contacts_version_ = 0;           // The Contacts::number that was last applied.
+  std::uint64_t contacts_version_ = 0;           // The Contacts::generation that was last applied.
   std::map<keys::PublicKey, NodeId> node_keys_;  // As last passed to the ports.
   bool has_moved_ = false;
 };

@@ -73,12 +73,12 @@ void LogSalvageResult(const std::string& ledger, const SalvageResult& salvaged, 
 class LedgerOpener {
  public:
   LedgerOpener(DataDirectory* directory, BlockPtr genesis, const Ledger::Options& options,
-               const Say& log, StepCallback at_step)
+               const Say& log, StepCallback on_step)
       : directory_(directory),
         genesis_(std::move(genesis)),
         options_(options),
         log_(log),
-        at_step_(std::move(at_step)) {
+        on_step_(std::move(on_step)) {
     options_.node = directory->identity().node;
     options_.incarnation = directory->identity().incarnation;
   }
@@ -136,7 +136,7 @@ class LedgerOpener {
     log_("what can be read of the ledger " + directory_->Sub("ledger") +
          " is collected and verified from its newest block down; that takes a while if the chain "
          "is long.");
-    Result<SalvageResult> salvaged = Salvage(directory_->path(), genesis_, options_, at_step_);
+    Result<SalvageResult> salvaged = Salvage(directory_->path(), genesis_, options_, on_step_);
     CAIRN_RETURN_IF_ERROR(salvaged.status());
     if (!salvaged->lost_head_reason.empty()) {
       return DiscardAndOpen(salvaged->lost_head_reason);
@@ -153,7 +153,7 @@ class LedgerOpener {
   }
 
   Result<OpenedLedger> DiscardAndOpen(const std::string& reason) {
-    CAIRN_RETURN_IF_ERROR(DiscardLedger(directory_, reason, log_, at_step_));
+    CAIRN_RETURN_IF_ERROR(DiscardLedger(directory_, reason, log_, on_step_));
     options_.incarnation = directory_->identity().incarnation;
     Result<OpenedLedger> opened = Open();
     CAIRN_RETURN_IF_ERROR(opened.status());
@@ -166,7 +166,7 @@ class LedgerOpener {
   BlockPtr genesis_;
   Ledger::Options options_;
   const Say& log_;
-  StepCallback at_step_;
+  StepCallback on_step_;
 };
 
 Result<bool> HasCheckpoint(const std::string& directory) {
@@ -174,16 +174,16 @@ Result<bool> HasCheckpoint(const std::string& directory) {
   return slots.ok() ? Result<bool>(!slots->empty()) : slots.status();
 }
 
-StepCallback OrNoOp(const StepCallback& at_step) {
-  return at_step ? at_step : [](const std::string& /*step*/) {};
+StepCallback OrNoOp(const StepCallback& on_step) {
+  return on_step ? on_step : [](const std::string& /*step*/) {};
 }
 
 }  // namespace
 
 Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& genesis,
                                    const Ledger::Options& options, const Say& log,
-                                   const StepCallback& at_step) {
-  return LedgerOpener(directory, genesis, options, log, OrNoOp(at_step)).Run();
+                                   const StepCallback& on_step) {
+  return LedgerOpener(directory, genesis, options, log, OrNoOp(on_step)).Run();
 }
 
 Status RenewIncarnation(DataDirectory* directory, Ledger* ledger, const std::string& reason,
@@ -203,8 +203,8 @@ Status RenewIncarnation(DataDirectory* directory, Ledger* ledger, const std::str
 }
 
 Status DiscardLedger(DataDirectory* directory, const std::string& reason, const Say& log,
-                     const StepCallback& at_step, bool creates_ledger) {
-  const StepCallback step = OrNoOp(at_step);
+                     const StepCallback& on_step, bool creates_ledger) {
+  const StepCallback step = OrNoOp(on_step);
   const Result<std::string> saved_path =
       WriteToQuarantine(directory->path(), "identity", FormatIdentity(directory->identity()));
   CAIRN_RETURN_IF_ERROR(saved_path.status());

@@ -36,7 +36,7 @@ struct OpenedLedger {
 /// with those of the directory.
 Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& genesis,
                                    const Ledger::Options& options, const Say& log,
-                                   const StepCallback& at_step = {});
+                                   const StepCallback& on_step = {});
 
 /// Durably gives a new incarnation (R7) to a node whose promises are unknown, and quarantines its
 /// ledger. The ledger may be open if the process then exits without another write. The next start
@@ -49,7 +49,7 @@ Result<OpenedLedger> OpenOrSalvage(DataDirectory* directory, const BlockPtr& gen
 /// A start that finds no ledger draws yet another incarnation, so the log message names the new one
 /// only if the caller creates the ledger itself (`creates_ledger`).
 Status DiscardLedger(DataDirectory* directory, const std::string& reason, const Say& log,
-                     const StepCallback& at_step = {}, bool creates_ledger = true);
+                     const StepCallback& on_step = {}, bool creates_ledger = true);
 
 /// Durably gives a new incarnation (R7) to a node whose ledger is intact but stale, because it was
 /// replaced with an old copy. The blocks stay readable, and the old promises no longer count. The

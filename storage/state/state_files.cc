@@ -190,15 +190,15 @@ std::uint64_t BytesLoadedByThisThread() {
 }
 
 Status StateFailure(const char* what, const std::string& path, const rocksdb::Status& status,
-                    const IoErrors& refusals) {
+                    const IoErrors& io_errors) {
   const std::string begin = std::string("could not ") + what + " the state " + path +
                             ": RocksDB says \"" + status.ToString() + "\". ";
-  if (IsDamage(status, refusals)) {
+  if (IsDamage(status, io_errors)) {
     return Status::Integrity(begin +
                              "It is damaged, but nothing is lost: move that directory away, and "
                              "the node rebuilds it from the chain.");
   }
-  return Status::Other(begin + refusals.first().value_or("Start the node again.") +
+  return Status::Other(begin + io_errors.first().value_or("Start the node again.") +
                        " What was not written is replayed from the chain.");
 }
 

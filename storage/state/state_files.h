@@ -65,7 +65,7 @@ struct BlobUsage {
 /// Converts a RocksDB error to a message for the operator, with kIntegrity for damage and kOther
 /// otherwise. `what` is the failed action, such as "read" or "write".
 [[nodiscard]] Status StateFailure(const char* what, const std::string& path,
-                                  const rocksdb::Status& status, const IoErrors& refusals);
+                                  const rocksdb::Status& status, const IoErrors& io_errors);
 
 /// Verifies the blob files for State::VerifyFiles, which describes the callback.
 [[nodiscard]] rocksdb::Status VerifyBlobFiles(

@@ -18,7 +18,7 @@ constexpr std::array<SmallLimit, 8> kSmallLimits = {{
     {&kv::PartLimits::entries, 2, Situation::kPartEndedByEntries},
     {&kv::PartLimits::entries, 6, Situation::kPartEndedByEntries},
     {&kv::PartLimits::bytes, 40, Situation::kPartEndedByBytes},
-    {&kv::PartLimits::erased, 4, Situation::kPartEndedByErased},
+    {&kv::PartLimits::tombstones, 4, Situation::kPartEndedByErased},
     {&kv::PartLimits::blocks, 4, Situation::kPartEndedByBlocks},
     {&kv::PartLimits::block_bytes, 16'000, Situation::kPartEndedByBlockBytes},
     {&kv::PartLimits::versions, 40, Situation::kPartEndedByVersions},

@@ -93,7 +93,7 @@ TEST(ProvingTest, ANodeThatStartsWithItsListOfSignersInAHoleProves) {
   cluster.world.Kill(2);
   cluster.world.Start(2);
   ASSERT_TRUE(cluster.world.Up(2));
-  EXPECT_EQ(cluster.world.replica(2).heads().missing_slot(), list);
+  EXPECT_EQ(cluster.world.replica(2).heads().unreadable_slot(), list);
   ASSERT_TRUE(cluster.Form(5 * kSecond));
   EXPECT_EQ(cluster.prover.AllProve(), std::nullopt);
 }

@@ -234,7 +234,7 @@ void Restores::Rebuild(const Kept& kept, Random& dice) {
   chain::ClosingOptions wanted{.version = fold.version(),
                                .members = fold.members(),
                                .signers = fold.signers(),
-                               .unconfirmed_blocks = kept.doubted};
+                               .blocks_in_doubt = kept.doubted};
   wanted.highest_revision = fold.revision();
   std::vector<Disk> disks;
   std::vector<NodeId> go_on;

@@ -31,7 +31,7 @@ void World::WantHead(NodeId id, bool recover) {
 void World::WorkOnHistory(NodeId id, const replica::Effects& effects) {
   Node& node = nodes_.at(id);
   if (replica::Heads& heads = node.replica->heads();
-      heads.missing_slot() != 0 && !node.disk.IsRotten(heads.missing_slot())) {
+      heads.unreadable_slot() != 0 && !node.disk.IsRotten(heads.unreadable_slot())) {
     heads.SetSigners(node.disk.ReadSigners(node.machine->signers().last_slot));
   }
   for (const replica::HeadToKeep& head : effects.keep) {

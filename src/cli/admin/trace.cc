@@ -224,7 +224,7 @@ void TraceRunner::Print(const std::vector<TraceLine>& lines) {
     if (json_) {
       *streams_.out << text::Dump(TraceJson(line)) << "\n";
     } else if (colour_) {
-      *streams_.out << ColourOf(line.node) << TraceText(line) << kNoColour << "\n";
+      *streams_.out << NodeColour(line.node) << TraceText(line) << kNoColour << "\n";
     } else {
       *streams_.out << TraceText(line) << "\n";
     }

@@ -49,9 +49,9 @@ const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& m
 /// One round of status reports. Functions such as WhyNotDown return "" if their condition holds.
 class WaitRound {
  public:
-  explicit WaitRound(client::ClusterReports survey)
-      : members_(std::move(survey.members)),
-        nodes_(std::move(survey.non_members)),
+  explicit WaitRound(client::ClusterReports reports)
+      : members_(std::move(reports.members)),
+        nodes_(std::move(reports.non_members)),
         leader_(FollowedLeader(members_)) {
     nodes_.insert(nodes_.begin(), members_.begin(), members_.end());
   }

@@ -170,7 +170,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
                 "the receipt proves only that the put was decided, not what it did")
       ->needs("--receipt");
   AddTrustOptions(put, &put_args->trust);
-  AddAfter(put, &put_args->trust)->needs("--receipt");
+  AddAuditOptions(put, &put_args->trust)->needs("--receipt");
   AddNode(put, "--node", &put_args->node, "ask this node first");
   put->alias("set")->footer(kDashesFooter);
 
@@ -239,7 +239,7 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddBytes(get, "KEY", &args->key, "the key to read; exit code 3 if there is none");
   get->add_flag("--raw", args->raw, "print only the bytes, without a newline");
   AddRangeReadOptions(get, args);
-  AddAt(get, args, "--at", "read the store as it was at this revision");
+  AddRevisionOption(get, args, "--at", "read the store as it was at this revision");
   CLI::Option* node = AddNode(get, "--node", &args->node, "ask this node first");
   get->add_flag("--stale", args->stale, "read the local copy of --node N, which may be out of date")
       ->needs(node);
@@ -254,7 +254,7 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->needs(proof)
       ->excludes("--raw");
   AddTrustOptions(get, &args->trust);
-  AddAfter(get, &args->trust)->needs(proof);
+  AddAuditOptions(get, &args->trust)->needs(proof);
   get->footer(kDashesFooter);
 }
 
@@ -280,11 +280,12 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
       ->check(NotNegative())
       ->needs(proof)
       ->type_name("REVISION");
-  AddAt(history, args, "--at", "the proof's last revision (default: the newest)")->needs(proof);
+  AddRevisionOption(history, args, "--at", "the proof's last revision (default: the newest)")
+      ->needs(proof);
   history->add_flag("--hash-only", args->hash_only, "leave the values out of the proof")
       ->needs(proof);
   AddTrustOptions(history, &args->trust);
-  AddAfter(history, &args->trust)->needs(proof);
+  AddAuditOptions(history, &args->trust)->needs(proof);
   history->footer(kDashesFooter);
 
   auto compact_args = std::make_shared<CommandArgs>();
@@ -294,7 +295,7 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
       compact_args, [](const Invocation& command, const CommandArgs& parsed) {
         return RunCompact(command, parsed.at.value_or(0));
       });
-  AddAt(compact, compact_args, "REVISION", "the oldest revision that stays readable");
+  AddRevisionOption(compact, compact_args, "REVISION", "the oldest revision that stays readable");
   compact->get_option("REVISION")->required();
 
   auto watch_args = std::make_shared<CommandArgs>();
@@ -306,7 +307,8 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
                  });
   AddBytes(watch, "KEY", &watch_args->key, "the key, or the beginning of the range");
   AddRange(watch, watch_args);
-  AddAt(watch, watch_args, "--from", "start at this revision (default: the next change)");
+  AddRevisionOption(watch, watch_args, "--from",
+                    "start at this revision (default: the next change)");
   watch->add_flag("--prev", watch_args->previous, "also print what was replaced or deleted");
   AddNode(watch, "--node", &watch_args->node, "ask this node first");
   watch->footer(kDashesFooter);

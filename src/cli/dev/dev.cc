@@ -59,7 +59,7 @@ class DevScreen {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
     if (IsShown(emphasis, is_brief_)) {
-      const std::string style = std::string(ColourOf(node)).append(EmphasisEscape(emphasis));
+      const std::string style = std::string(NodeColour(node)).append(EmphasisEscape(emphasis));
       Print(coloured_ ? style + labelled + std::string(kNoColour) + "\n" : labelled + "\n");
     }
   }
@@ -225,7 +225,7 @@ void StartShutdownThread(const sigset_t& set, const DevSetup* setup, const Owner
   std::thread([set, setup, owner, stop = std::move(stop)] {
     const timespec interval{.tv_sec = 0, .tv_nsec = 200'000'000};
     while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
-           !(setup->background && setup->presence->IsDeleted()) && !owner->HasExited()) {
+           !(setup->background && setup->registration->IsDeleted()) && !owner->HasExited()) {
     }
     stop();
     ::_exit(0);
@@ -328,13 +328,13 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
     return control_status;
   }
   const auto stop = [&] {
-    if (setup->presence->IsDeleted()) {
+    if (setup->registration->IsDeleted()) {
       nodes.StopAll(SIGKILL);  // Leave the path alone: a new cluster may be using it.
     } else {
       nodes.StopAll();
       RemoveDevSocket(setup->folder);
     }
-    setup->presence->Withdraw();
+    setup->registration->Withdraw();
     terminal::RestoreTerminal();
   };
   StartShutdownThread(signals, setup, owner, stop);

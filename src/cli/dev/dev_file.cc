@@ -80,14 +80,14 @@ Status ChooseFreePorts(config::NodeAddress* node, ReservedPorts* ports) {
 
 Result<config::Cluster> LoadOrCreateDevFile(const std::string& path, NodeId nodes, bool free_ports,
                                             ReservedPorts* ports,
-                                            config::DevRegistration* presence) {
+                                            config::DevRegistration* registration) {
   config::Cluster file;
   if (std::error_code error; std::filesystem::exists(path, error)) {
     Result<config::Cluster> found = config::LoadCluster(path);
     CAIRN_RETURN_IF_ERROR(found.status());
     file = found.value();
     // A file with the cluster key belongs to a chain that may have recorded its ports.
-    if (presence->ClaimPorts(ListLoopbackPorts(file)) || !CheckIsDevFile(file).ok() ||
+    if (registration->ClaimPorts(ListLoopbackPorts(file)) || !CheckIsDevFile(file).ok() ||
         !file.cluster_key.empty()) {
       const Status reserved = ReserveClusterPorts(file, ports);
       return reserved.ok() ? std::move(found) : reserved;
@@ -101,18 +101,18 @@ Result<config::Cluster> LoadOrCreateDevFile(const std::string& path, NodeId node
       file.nodes.push_back(DefaultNodeAddress(node));
     }
     const std::vector<std::uint16_t> default_ports = ListLoopbackPorts(file);
-    free_ports = free_ports || !presence->ClaimPorts(default_ports) ||
+    free_ports = free_ports || !registration->ClaimPorts(default_ports) ||
                  !std::ranges::all_of(default_ports,
                                       [ports](std::uint16_t port) { return ports->Reserve(port); });
   }
   Status status;
   if (free_ports) {
     *ports = ReservedPorts();
-    presence->ReleasePorts();
+    registration->ReleasePorts();
     for (config::NodeAddress& node : file.nodes) {
       status = status.ok() ? ChooseFreePorts(&node, ports) : status;
     }
-    presence->ClaimPorts(ListLoopbackPorts(file));
+    registration->ClaimPorts(ListLoopbackPorts(file));
   }
   status = status.ok() ? RewriteDevFile(file, "") : status;
   return status.ok() ? config::LoadCluster(path) : status;

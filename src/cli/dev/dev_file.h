@@ -23,7 +23,7 @@ Status ChooseFreePorts(config::NodeAddress* node, ReservedPorts* ports);
 /// existing file, returns kUsage if so many client ports are in use that no majority could start.
 [[nodiscard]] Result<config::Cluster> LoadOrCreateDevFile(const std::string& path, NodeId nodes,
                                                           bool free_ports, ReservedPorts* ports,
-                                                          config::DevRegistration* presence);
+                                                          config::DevRegistration* registration);
 
 /// Returns kUsage unless `cairn dev` generated the file.
 [[nodiscard]] Status CheckIsDevFile(const config::Cluster& file);

@@ -57,22 +57,23 @@ Status PrepareDevSetup(const DevOptions& options, DevSetup* setup) {
       .folder = setup->folder,
       .started_in = config::IsClusterFileExplicit("") ? "" : storage::AbsolutePath("."),
       .is_local = free_ports};
-  Result<std::unique_ptr<config::DevRegistration>> presence = config::DevRegistration::Claim(dev);
-  CAIRN_RETURN_IF_ERROR(presence.status());
-  setup->presence = std::move(presence).value();
+  Result<std::unique_ptr<config::DevRegistration>> registration =
+      config::DevRegistration::Claim(dev);
+  CAIRN_RETURN_IF_ERROR(registration.status());
+  setup->registration = std::move(registration).value();
   Result<config::Cluster> cluster = LoadOrCreateDevFile(dev.file(), options.nodes, free_ports,
-                                                        &setup->ports, setup->presence.get());
+                                                        &setup->ports, setup->registration.get());
   CAIRN_RETURN_IF_ERROR(cluster.status());
   setup->cluster = std::move(cluster).value();
   const bool is_fixed =
-      options.port || (!free_ports && setup->presence->ClaimPorts({kDevPagePort}) &&
+      options.port || (!free_ports && setup->registration->ClaimPorts({kDevPagePort}) &&
                        setup->ports.Reserve(kDevPagePort));
   const Result<std::uint16_t> port =
       is_fixed ? options.port.value_or(kDevPagePort) : setup->ports.ReserveAny();
   CAIRN_RETURN_IF_ERROR(port.status());
   setup->port = port.value();
   if (!is_fixed) {
-    setup->presence->ClaimPorts({setup->port});
+    setup->registration->ClaimPorts({setup->port});
   }
   setup->is_new = setup->cluster.cluster_key.empty() &&
                   std::ranges::none_of(setup->cluster.nodes, [&](const config::NodeAddress& node) {

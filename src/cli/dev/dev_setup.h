@@ -41,7 +41,7 @@ struct DevSetup {
   /// Commands in the working directory use this cluster by default.
   bool is_default_cluster = false;
   ReservedPorts ports;
-  std::unique_ptr<config::DevRegistration> presence;
+  std::unique_ptr<config::DevRegistration> registration;
 
   [[nodiscard]] std::string log_path() const { return folder + kDevLog; }
   [[nodiscard]] std::string page_url() const {

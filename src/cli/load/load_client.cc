@@ -66,7 +66,7 @@ void LoadClient::End() {
   }
 }
 
-std::optional<std::uint32_t> LoadClient::IndexOf(std::uint64_t call_id) {
+std::optional<std::uint32_t> LoadClient::ClientIndex(std::uint64_t call_id) {
   if (call_id >> kIndexBits == 0) {
     return std::nullopt;
   }

@@ -39,7 +39,7 @@ class LoadClient {
   void End();
 
   /// Returns the index of the client that made the call, or nullopt if no client made it.
-  static std::optional<std::uint32_t> IndexOf(std::uint64_t call_id);
+  static std::optional<std::uint32_t> ClientIndex(std::uint64_t call_id);
 
   [[nodiscard]] std::uint32_t index() const { return index_; }
   [[nodiscard]] bool busy() const { return busy_; }

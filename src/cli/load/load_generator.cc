@@ -301,7 +301,7 @@ void LoadGenerator::HandleReply(LoadConnection& from, const api::ClientReply& re
     }
     return;
   }
-  const std::optional<std::uint32_t> index = LoadClient::IndexOf(reply.id);
+  const std::optional<std::uint32_t> index = LoadClient::ClientIndex(reply.id);
   if (!index || *index >= clients_.size()) {
     return;
   }

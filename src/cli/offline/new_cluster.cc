@@ -106,8 +106,8 @@ class ChainCopier {
             .signers = machine().signers(),
             .nodes = KeepLearners(options_.nodes, before),
             .keys = directories_->nodes(),
-            .unconfirmed_blocks = std::min(old_chain_->CountUndecided(last_kept_->slot()),
-                                           last_kept_->slot() - certain),
+            .blocks_in_doubt = std::min(old_chain_->CountUndecided(last_kept_->slot()),
+                                        last_kept_->slot() - certain),
             .prune = MissingPruneRequest()};
   }
 

@@ -250,9 +250,9 @@ int RecoverKeys(const Invocation& command) {
   }
   // The head is not saved, because each user must accept a recovery explicitly.
   const chain::TrustAnchors claimed = chain::ClaimedAnchors(proof.value());
-  if (const Result<chain::VerifiedProof> proven = chain::CheckProof(proof.value(), claimed);
-      !proven.ok()) {
-    return Reject(command, "key", proven.status());
+  if (const Result<chain::VerifiedProof> verified = chain::CheckProof(proof.value(), claimed);
+      !verified.ok()) {
+    return Reject(command, "key", verified.status());
   }
   std::vector<std::string> recoveries;
   recoveries.reserve(claimed.recoveries.size());
@@ -365,9 +365,9 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("FILE");
   CLI::Option* of =
       receipt->add_option("--of", args->key, "prove the last write of KEY")->type_name("KEY");
-  CLI::Option* at =
-      AddAt(receipt, args, "--at", "prove the last put or delete of KEY up to this revision")
-          ->needs(of);
+  CLI::Option* at = AddRevisionOption(receipt, args, "--at",
+                                      "prove the last put or delete of KEY up to this revision")
+                        ->needs(of);
   receipt->add_flag("--hash-only", args->hash_only, "leave the value out; its hash stays");
   receipt
       ->add_flag("--whole-request", args->whole_request,
@@ -381,7 +381,7 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->excludes(at);
   AddNode(receipt, "--node", &args->node, "ask this node first");
   AddTrustOptions(receipt, &args->trust);
-  AddAfter(receipt, &args->trust);
+  AddAuditOptions(receipt, &args->trust);
 }
 
 void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -397,7 +397,7 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("SIZE");
   AddNode(head, "--node", &args->node, "ask this node first");
   AddTrustOptions(head, &args->trust);
-  AddAfter(head, &args->trust);
+  AddAuditOptions(head, &args->trust);
   AddSavedHeadCommands(head, context->exit_code, context->streams);
 }
 

@@ -191,9 +191,9 @@ Result<chain::Proof> ReadProof(const std::string& path) {
 Result<ProofFile> OpenProof(const std::string& path, const chain::TrustAnchors& trusted) {
   Result<chain::Proof> proof = ReadProof(path);
   CAIRN_RETURN_IF_ERROR(proof.status());
-  Result<chain::VerifiedProof> proven = chain::CheckProof(proof.value(), trusted);
-  return proven.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(proven).value()})
-                     : proven.status();
+  Result<chain::VerifiedProof> verified = chain::CheckProof(proof.value(), trusted);
+  return verified.ok() ? Result<ProofFile>({std::move(proof).value(), std::move(verified).value()})
+                       : verified.status();
 }
 
 void ReadProofParts(const std::string& path,
@@ -255,16 +255,16 @@ Status SaveNewProof(const std::string& file, const std::string& bytes) {
   return unused.ok() ? config::SaveTextFile(storage::AbsolutePath(file), bytes) : unused;
 }
 
-std::string HeadText(const chain::VerifiedProof& proven) {
+std::string HeadText(const chain::VerifiedProof& verified) {
   std::vector<NodeId> nodes;
-  nodes.reserve(proven.head.signed_at.size());
-  for (const auto& [node, seconds] : proven.head.signed_at) {
+  nodes.reserve(verified.head.signed_at.size());
+  for (const auto& [node, seconds] : verified.head.signed_at) {
     nodes.push_back(node);
   }
-  return text::CountText(proven.head.head.size) + " blocks, signed by " + text::NodesText(nodes) +
-         " of " + std::to_string(proven.signers.size()) +
-         (proven.signers.size() == 1 ? " member, " : " members, ") +
-         text::TimeText(proven.head.MedianTime() * kSecond);
+  return text::CountText(verified.head.head.size) + " blocks, signed by " + text::NodesText(nodes) +
+         " of " + std::to_string(verified.signers.size()) +
+         (verified.signers.size() == 1 ? " member, " : " members, ") +
+         text::TimeText(verified.head.MedianTime() * kSecond);
 }
 
 }  // namespace cairn::cli

@@ -36,7 +36,7 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args);
 
 struct ProofFile {
   chain::Proof proof;
-  chain::VerifiedProof proven;
+  chain::VerifiedProof verified;
   std::string head_comparison = {};  ///< How it relates to the user's saved head; may be empty.
   std::string author = {};           ///< The verified name of the request's author; may be empty.
 };
@@ -60,6 +60,6 @@ void ReadProofParts(const std::string& path,
 [[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
 
 /// Example: "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
-[[nodiscard]] std::string HeadText(const chain::VerifiedProof& proven);
+[[nodiscard]] std::string HeadText(const chain::VerifiedProof& verified);
 
 }  // namespace cairn::cli

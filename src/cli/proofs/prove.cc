@@ -45,34 +45,34 @@ constexpr std::uint64_t kClockSkewSeconds = 300;
 
 /// Returns the digest of the value that the proof shows for the key, or nullopt for a delete.
 Result<std::optional<Hash>> FindValueDigest(const ProveArgs& args,
-                                            const chain::VerifiedProof& proven) {
-  if (const std::optional<chain::Statement>& statement = proven.statement) {
+                                            const chain::VerifiedProof& verified) {
+  if (const std::optional<chain::Statement>& statement = verified.statement) {
     const std::string& own =
-        proven.request ? proven.request->request.key : statement->question.from;
+        verified.request ? verified.request->request.key : statement->question.from;
     const bool has_one_key =
-        proven.request ? !own.empty() : statement->question.to == api::KeyAfter(own);
+        verified.request ? !own.empty() : statement->question.to == api::KeyAfter(own);
     if (!args.key && !has_one_key) {
       return Status::Usage("add --key to name the key that must have this value");
     }
     return chain::FindKey(*statement, args.key.value_or(own));
   }
-  if (!proven.request || api::IsTransaction(proven.request->request.op)) {
+  if (!verified.request || api::IsTransaction(verified.request->request.op)) {
     return Status::Usage(
         "--key and --value apply only to a receipt for one key, and this is " +
-        std::string(proven.request ? "one for a transaction without its outcome" : "a head"));
+        std::string(verified.request ? "one for a transaction without its outcome" : "a head"));
   }
-  const chain::VerifiedRequest& request = *proven.request;
+  const chain::VerifiedRequest& request = *verified.request;
   if (args.key && *args.key != request.request.key) {
     return Status::Integrity("the receipt is for the key " + text::Quote(request.request.key));
   }
   return api::IsDelete(request.request.op) ? std::nullopt : std::optional(request.digest);
 }
 
-Status CheckRequest(const ProveArgs& args, const chain::VerifiedProof& proven) {
+Status CheckRequest(const ProveArgs& args, const chain::VerifiedProof& verified) {
   if (!args.key && args.value_file.empty()) {
     return Status::Ok();
   }
-  const Result<std::optional<Hash>> digest = FindValueDigest(args, proven);
+  const Result<std::optional<Hash>> digest = FindValueDigest(args, verified);
   if (!digest.ok() || args.value_file.empty()) {
     return digest.status();
   }
@@ -85,17 +85,17 @@ Status CheckRequest(const ProveArgs& args, const chain::VerifiedProof& proven) {
   return chain::Sha256(args.value.value()) == digest.value()
              ? Status::Ok()
              : Status::Integrity(std::string("the value in the ") +
-                                 (proven.request ? "receipt" : "proof") +
+                                 (verified.request ? "receipt" : "proof") +
                                  " differs from the content of " + args.value_file);
 }
 
 /// `expected` is a client's public key, or the name of a client that has no key.
-Status CheckAuthor(const std::string& expected, const chain::VerifiedProof& proven) {
-  if (!proven.request) {
+Status CheckAuthor(const std::string& expected, const chain::VerifiedProof& verified) {
+  if (!verified.request) {
     return Status::Usage("--author applies only to a receipt");
   }
   const std::optional<keys::PublicKey> key = keys::ParsePublicKey(expected);
-  const Author& author = proven.request->request.author;
+  const Author& author = verified.request->request.author;
   if (author == keys::AuthorOf(key.value_or(config::PlaceholderKey(expected)))) {
     return Status::Ok();
   }
@@ -109,14 +109,14 @@ Status CheckAuthor(const std::string& expected, const chain::VerifiedProof& prov
                                      " has a `key` in the cluster file, pass that key to --author");
 }
 
-Status CheckAge(std::uint64_t max_age, const chain::VerifiedProof& proven) {
+Status CheckAge(std::uint64_t max_age, const chain::VerifiedProof& verified) {
   const std::uint64_t now = system::WallNow() / kSecond;
-  const std::uint64_t signed_at = proven.head.MedianTime();
+  const std::uint64_t signed_at = verified.head.MedianTime();
   const auto is_too_old = [&](std::uint64_t time) { return time < now && now - time > max_age; };
-  CAIRN_RETURN_IF_ERROR(chain::CheckNotRecovered(proven));
+  CAIRN_RETURN_IF_ERROR(chain::CheckNotRecovered(verified));
   // Retired keys can sign any date.
-  if (proven.retired_at != 0 && is_too_old(proven.retired_time / kSecond)) {
-    return Status::Integrity("its keys were retired " + text::TimeText(proven.retired_time) +
+  if (verified.retired_at != 0 && is_too_old(verified.retired_time / kSecond)) {
+    return Status::Integrity("its keys were retired " + text::TimeText(verified.retired_time) +
                              ", which is too long ago; get a new proof");
   }
   const std::string when = "its head was signed " + text::TimeText(signed_at * kSecond);
@@ -126,8 +126,8 @@ Status CheckAge(std::uint64_t max_age, const chain::VerifiedProof& proven) {
   }
   return is_too_old(signed_at)
              ? Status::Integrity(when + ", which is too long ago; " +
-                                 (proven.request ? "`cairn receipt refresh` gets a newer head"
-                                                 : "get a new proof"))
+                                 (verified.request ? "`cairn receipt refresh` gets a newer head"
+                                                   : "get a new proof"))
              : Status::Ok();
 }
 
@@ -145,7 +145,7 @@ Status CheckFileDemands(const ProveArgs& args, const ProofFile& file) {
       return Status::Integrity("the witness " + witness->name + " did not sign its head");
     }
   }
-  return args.author ? CheckAuthor(*args.author, file.proven) : Status::Ok();
+  return args.author ? CheckAuthor(*args.author, file.verified) : Status::Ok();
 }
 
 /// Describes how the proof relates to the user's saved head, or returns "" if there is nothing to
@@ -153,11 +153,11 @@ Status CheckFileDemands(const ProveArgs& args, const ProofFile& file) {
 Result<std::string> CompareWithSavedHead(const ProofFile& file,
                                          const chain::TrustAnchors& trusted) {
   const client::HeadStore saved_heads(client::StateDirectory("heads"));
-  if (std::string message = saved_heads.DescribeRestoreBetween(file.proof, file.proven, trusted);
-      !message.empty() || file.proven.abandoned_at != 0) {
+  if (std::string message = saved_heads.DescribeRestoreBetween(file.proof, file.verified, trusted);
+      !message.empty() || file.verified.abandoned_at != 0) {
     return message;
   }
-  const auto compared = saved_heads.Compare(file.proof, file.proven);
+  const auto compared = saved_heads.Compare(file.proof, file.verified);
   CAIRN_RETURN_IF_ERROR(compared.status());
   const client::HeadStore::Comparison& known = compared.value();
   if (known.size == 0) {
@@ -190,42 +190,42 @@ text::Json ProvenJson(const std::string& path, const Result<ProofFile>& file, co
     json["message"] = is_first ? message : message.substr(0, message.find('\n'));
     return json;
   }
-  const chain::VerifiedProof& proven = file->proven;
+  const chain::VerifiedProof& verified = file->verified;
   json["error"] = nullptr;
   json["verified"] = !args.is_unverified;
-  json["slot"] = proven.block.slot;
-  json["index"] = proven.request ? text::Json(proven.request->index) : text::Json(nullptr);
-  json["block"] = proven.hash.Hex();
-  json["time"] = proven.block.time;
+  json["slot"] = verified.block.slot;
+  json["index"] = verified.request ? text::Json(verified.request->index) : text::Json(nullptr);
+  json["block"] = verified.hash.Hex();
+  json["time"] = verified.block.time;
   json["request"] = nullptr;
-  if (proven.request) {
+  if (verified.request) {
     text::Json request =
-        json::RequestJson(proven.request->request, ReceiptAuthorName(file.value()));
-    if (!proven.request->shown) {
+        json::RequestJson(verified.request->request, ReceiptAuthorName(file.value()));
+    if (!verified.request->shown) {
       request["value"] = nullptr;
     }
-    request["value_sha256"] = proven.request->digest.Hex();
+    request["value_sha256"] = verified.request->digest.Hex();
     json["request"] = std::move(request);
   }
   for (const char* name : {"outcome", "entries", "changes"}) {
     json[name] = nullptr;
   }
-  if (proven.statement) {
-    const char* const range = proven.statement->is_changes() ? "changes" : "entries";
-    json[proven.request ? "outcome" : range] = StatementJson(file.value());
+  if (verified.statement) {
+    const char* const range = verified.statement->is_changes() ? "changes" : "entries";
+    json[verified.request ? "outcome" : range] = StatementJson(file.value());
   }
   json["parts"] = group.parts.size() + group.repeats.size();
-  json["abandoned"] = proven.abandoned_at == 0 ? text::Json() : text::Json(proven.abandoned_at);
-  json["retired"] = RetiredAt(proven) == 0 ? text::Json() : text::Json(RetiredAt(proven));
-  json["after"] = ContinuationJson(proven);
+  json["abandoned"] = verified.abandoned_at == 0 ? text::Json() : text::Json(verified.abandoned_at);
+  json["retired"] = RetiredAt(verified) == 0 ? text::Json() : text::Json(RetiredAt(verified));
+  json["after"] = ContinuationJson(verified);
   json["verdict"] = is_first ? text::Json(GroupVerdictText(args, group)) : text::Json();
-  json["size"] = proven.head.head.size;
+  json["size"] = verified.head.head.size;
   json["signers"] = text::Json::array();
-  for (const auto& [node, seconds] : proven.head.signed_at) {
+  for (const auto& [node, seconds] : verified.head.signed_at) {
     json["signers"].push_back({{"node", node}, {"time", seconds * kSecond}});
   }
-  json["members"] = proven.signers.size();
-  json["cluster_key"] = proven.head.head.origin;
+  json["members"] = verified.signers.size();
+  json["cluster_key"] = verified.head.head.origin;
   json["memory"] =
       file->head_comparison.empty() ? text::Json(nullptr) : text::Json(file->head_comparison);
   return json;
@@ -272,7 +272,7 @@ Code PrintVerdicts(const Streams& streams, const ProveArgs& args,
   ProofIndexMap index;
   for (std::size_t i = 0; i < files.size(); ++i) {
     if (files[i].file.ok()) {
-      index[valid.emplace_back(&files[i].file->proven)] = i;
+      index[valid.emplace_back(&files[i].file->verified)] = i;
     }
   }
   std::vector<chain::ProofGroup> groups = chain::GroupParts(valid);
@@ -307,7 +307,7 @@ Code PrintVerdicts(const Streams& streams, const ProveArgs& args,
         const NamedProof& named = files[index[part]];
         *streams.out << (all.size() > 1 ? "  part     " + text::EscapeForTerminal(named.path) + "\n"
                                         : "")
-                     << text::EscapeInvisible(ProvenText(named.file.value()));
+                     << text::EscapeInvisible(ProofDetailsText(named.file.value()));
       }
     }
   }
@@ -323,17 +323,17 @@ struct ProofChecker {
   std::optional<chain::VerifiedProof> trusted_head = {};  // From --head.
 
   Result<ProofFile> Check(chain::Proof proof) {
-    Result<chain::VerifiedProof> proven =
+    Result<chain::VerifiedProof> verified =
         audit ? audit->Check(proof) : chain::CheckProof(proof, trusted);
-    CAIRN_RETURN_IF_ERROR(proven.status());
-    ProofFile file{std::move(proof), std::move(proven).value()};
+    CAIRN_RETURN_IF_ERROR(verified.status());
+    ProofFile file{std::move(proof), std::move(verified).value()};
     Status status =
-        saved_head ? CheckAgainstKnownHead(*saved_head, file.proof, &file.proven) : Status::Ok();
+        saved_head ? CheckAgainstKnownHead(*saved_head, file.proof, &file.verified) : Status::Ok();
     // The `history` line covers the saved head. In an audit, --after determines the trusted keys.
-    file.proven.is_older = file.proven.may_diverge = false;
-    file.proven.is_unconfirmed = file.proven.is_unconfirmed && !audit;
+    file.verified.is_older = file.verified.may_diverge = false;
+    file.verified.is_unconfirmed = file.verified.is_unconfirmed && !audit;
     status = status.ok() && trusted_head
-                 ? CheckAgainstKnownHead(*trusted_head, file.proof, &file.proven)
+                 ? CheckAgainstKnownHead(*trusted_head, file.proof, &file.verified)
                  : status;
     // This also saves the evidence of a fork.
     Result<std::string> comparison = CompareWithSavedHead(file, trusted);
@@ -344,7 +344,7 @@ struct ProofChecker {
     file.author = args->author.value_or("");
     // All files stay in memory until their parts are joined, and these fields can take megabytes.
     file.proof.legs = std::vector<chain::ProofLeg>();
-    file.proven.lists = std::vector<chain::VerifiedList>();
+    file.verified.lists = std::vector<chain::VerifiedList>();
     return file;
   }
 
@@ -415,11 +415,11 @@ int ShowProof(ProveArgs args, const Streams& streams) {
     chain::TrustAnchors own =
         part.ok() ? chain::ClaimedAnchors(part.value()) : chain::TrustAnchors{};
     own.cluster_key = claimed.cluster_key = files.empty() ? own.cluster_key : claimed.cluster_key;
-    Result<chain::VerifiedProof> proven =
+    Result<chain::VerifiedProof> verified =
         part.ok() ? chain::CheckProof(part.value(), own) : part.status();
-    files.push_back(
-        {path, proven.ok() ? Result<ProofFile>({std::move(part).value(), std::move(proven).value()})
-                           : proven.status()});
+    files.push_back({path, verified.ok() ? Result<ProofFile>({std::move(part).value(),
+                                                              std::move(verified).value()})
+                                         : verified.status()});
     claimed.recoveries.merge(own.recoveries);
   });
   const Code code = PrintVerdicts(streams, args, files);
@@ -532,7 +532,7 @@ int VerifyProofs(ProveArgs args, const Streams& streams) {
 
 std::vector<CLI::Option*> AddProofOptions(CLI::App* command, ProveArgs* args) {
   const auto others = std::ssize(command->get_options());
-  AddAfter(command, &args->trust);
+  AddAuditOptions(command, &args->trust);
   AddDemandOptions(command, args);
   AddExceptionOptions(command, args);
   const std::vector<CLI::Option*> all = command->get_options();

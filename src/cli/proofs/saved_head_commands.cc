@@ -40,8 +40,8 @@ struct SavedHeadResult {
   text::Json json = text::Json::object();  ///< Fields besides ok, error and message.
 };
 
-std::string HeadSizeText(const chain::VerifiedProof& proven) {
-  return text::CountText(proven.head.head.size) + " blocks";
+std::string HeadSizeText(const chain::VerifiedProof& verified) {
+  return text::CountText(verified.head.head.size) + " blocks";
 }
 
 /// Prints the result as text or JSON, and returns the exit code.
@@ -78,14 +78,14 @@ text::Json ForkJson(const chain::VerifiedProof& older, const chain::VerifiedProo
 }
 
 SavedHeadResult ReportFork(const ProofFile& older, const ProofFile& newer, const std::string& out) {
-  std::string text = ForkText(older.proven, newer.proven);
+  std::string text = ForkText(older.verified, newer.verified);
   if (out.empty()) {
     text += "; add -o FILE to keep the evidence";
   } else {
     const Status written = SaveNewProof(out, chain::FormatFork({older.proof, newer.proof}));
     text += written.ok() ? "; the evidence is in " + out : "; " + written.message();
   }
-  return {Status::Integrity(text), "", ForkJson(older.proven, newer.proven)};
+  return {Status::Integrity(text), "", ForkJson(older.verified, newer.verified)};
 }
 
 SavedHeadResult CheckHeads(const SavedHeadArgs& args) {
@@ -102,28 +102,28 @@ SavedHeadResult CheckHeads(const SavedHeadArgs& args) {
               ""};
     }
   }
-  if (older->proven.head.head.size > newer->proven.head.head.size) {
+  if (older->verified.head.head.size > newer->verified.head.head.size) {
     std::swap(older, newer);
   }
-  const text::Json sizes = {{"older", older->proven.head.head.size},
-                            {"newer", newer->proven.head.head.size}};
-  chain::VerifiedProof later = newer->proven;
-  Status keys = chain::CheckAgainstKnownHead(older->proven, newer->proof, &later);
+  const text::Json sizes = {{"older", older->verified.head.head.size},
+                            {"newer", newer->verified.head.head.size}};
+  chain::VerifiedProof later = newer->verified;
+  Status keys = chain::CheckAgainstKnownHead(older->verified, newer->proof, &later);
   keys = keys.ok() && later.abandoned_at != 0 ? chain::CheckNotRecovered(later) : keys;
-  switch (chain::CompareHeads(older->proven, newer->proven)) {
+  switch (chain::CompareHeads(older->verified, newer->verified)) {
     case chain::HeadRelation::kSame:
-      return {keys, "both are the head of " + HeadSizeText(older->proven), sizes};
+      return {keys, "both are the head of " + HeadSizeText(older->verified), sizes};
     case chain::HeadRelation::kExtends:
       return {keys,
-              "the history of " + HeadSizeText(newer->proven) + " continues that of " +
-                  HeadSizeText(older->proven),
+              "the history of " + HeadSizeText(newer->verified) + " continues that of " +
+                  HeadSizeText(older->verified),
               sizes};
     case chain::HeadRelation::kForked:
       return ReportFork(older.value(), newer.value(), args.out);
     case chain::HeadRelation::kUnknown:
       break;
   }
-  const std::string size = std::to_string(older->proven.head.head.size);
+  const std::string size = std::to_string(older->verified.head.head.size);
   return {Status::Usage("the newer file does not show what its history was at " + size +
                         " blocks; `cairn head --since " + size +
                         " -o FILE` asks the cluster for a head that does"),

@@ -67,7 +67,7 @@ std::string StatedRangeText(const chain::Question& question) {
 }
 
 std::string StatedEventsText(const ProofFile& file) {
-  const chain::Statement& statement = *file.proven.statement;
+  const chain::Statement& statement = *file.verified.statement;
   std::string lines;
   for (std::size_t i = 0; i < statement.events.size(); ++i) {
     const chain::StatementEvent& event = statement.events[i];
@@ -86,44 +86,44 @@ text::Json PositionJson(const chain::SpanPosition& at) {
 }
 
 std::string ProvenRequestText(const ProofFile& file) {
-  const chain::VerifiedRequest& proven = *file.proven.request;
-  return proven.shown
-             ? RequestText(proven.request, ReceiptAuthorName(file))
-             : api::NameOf(proven.request.op) +
-                   (proven.request.key.empty() ? "" : " " + text::Quote(proven.request.key)) +
-                   ", with a value that is not shown; its SHA-256 is " + proven.digest.Hex();
+  const chain::VerifiedRequest& verified = *file.verified.request;
+  return verified.shown
+             ? RequestText(verified.request, ReceiptAuthorName(file))
+             : api::NameOf(verified.request.op) +
+                   (verified.request.key.empty() ? "" : " " + text::Quote(verified.request.key)) +
+                   ", with a value that is not shown; its SHA-256 is " + verified.digest.Hex();
 }
 
 }  // namespace
 
 std::string ReceiptAuthorName(const ProofFile& file) {
-  return file.author.empty() ? config::AuthorText({}, file.proven.request->request.author)
+  return file.author.empty() ? config::AuthorText({}, file.verified.request->request.author)
                              : file.author;
 }
 
-std::string ProvenText(const ProofFile& file) {
-  const chain::VerifiedProof& proven = file.proven;
+std::string ProofDetailsText(const ProofFile& file) {
+  const chain::VerifiedProof& verified = file.verified;
   std::string text;
-  if (const Slot slot = RetiredAt(proven)) {
+  if (const Slot slot = RetiredAt(verified)) {
     text =
         "  keys     retired at slot " + std::to_string(slot) + "; a refreshed proof is stronger\n";
   }
-  if (proven.request) {
+  if (verified.request) {
     text += "  request  " + ProvenRequestText(file) + "\n";
   }
-  if (proven.statement) {
+  if (verified.statement) {
     text += StatementText(file);
-  } else if (proven.request) {
+  } else if (verified.request) {
     text += "           this receipt shows that the request was decided, not that it took effect\n";
   }
-  return text + "  block    slot " + std::to_string(proven.block.slot) + ", " +
-         text::TimeText(proven.block.time) + ", " + proven.hash.Hex() + "\n  head     " +
-         HeadText(proven) + "\n" +
+  return text + "  block    slot " + std::to_string(verified.block.slot) + ", " +
+         text::TimeText(verified.block.time) + ", " + verified.hash.Hex() + "\n  head     " +
+         HeadText(verified) + "\n" +
          (file.head_comparison.empty() ? "" : "  history  " + file.head_comparison + "\n");
 }
 
 std::string StatementText(const ProofFile& file) {
-  const chain::Statement& statement = *file.proven.statement;
+  const chain::Statement& statement = *file.verified.statement;
   if (statement.is_outcome()) {
     return OutcomeText(statement);
   }
@@ -152,7 +152,7 @@ std::string StatementText(const ProofFile& file) {
 }
 
 text::Json StatementJson(const ProofFile& file) {
-  const chain::Statement& statement = *file.proven.statement;
+  const chain::Statement& statement = *file.verified.statement;
   text::Json items = text::Json::array();
   if (statement.is_outcome()) {
     for (const StatementChange& change : statement.changes) {

@@ -15,6 +15,6 @@ namespace cairn::cli {
 /// Returns the name of the request's author. Requires: the file is a receipt.
 [[nodiscard]] std::string ReceiptAuthorName(const ProofFile& file);
 /// Returns all lines that follow the verdict on a proof.
-[[nodiscard]] std::string ProvenText(const ProofFile& file);
+[[nodiscard]] std::string ProofDetailsText(const ProofFile& file);
 
 }  // namespace cairn::cli

@@ -74,15 +74,15 @@ std::string VerdictText(const chain::Demands& demands, const chain::ProofGroup& 
   return text + CaveatsText(demands, group);
 }
 
-Slot RetiredAt(const chain::VerifiedProof& proven) {
-  return proven.retired_at != 0 ? proven.retired_at : proven.superseded_at;
+Slot RetiredAt(const chain::VerifiedProof& verified) {
+  return verified.retired_at != 0 ? verified.retired_at : verified.superseded_at;
 }
 
-std::string ContinuationText(const chain::VerifiedProof& proven) {
-  if (!proven.continuation) {
+std::string ContinuationText(const chain::VerifiedProof& verified) {
+  if (!verified.continuation) {
     return "";
   }
-  const chain::Continuation& after = *proven.continuation;
+  const chain::Continuation& after = *verified.continuation;
   return "  after    the head of " + std::to_string(after.kept_size) +
          " blocks, trusting a majority of " + SignersText(after.kept_list) +
          (after.smallest_list
@@ -95,11 +95,11 @@ std::string ContinuationText(const chain::VerifiedProof& proven) {
          "\n";
 }
 
-text::Json ContinuationJson(const chain::VerifiedProof& proven) {
-  if (!proven.continuation) {
+text::Json ContinuationJson(const chain::VerifiedProof& verified) {
+  if (!verified.continuation) {
     return nullptr;
   }
-  const chain::Continuation& after = *proven.continuation;
+  const chain::Continuation& after = *verified.continuation;
   return {{"size", after.kept_size},
           {"list", SignersJson(after.kept_list)},
           {"smallest", after.smallest_list ? SignersJson(*after.smallest_list) : text::Json()},

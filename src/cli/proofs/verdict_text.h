@@ -12,10 +12,10 @@ namespace cairn::cli {
 [[nodiscard]] std::string VerdictText(const chain::Demands& demands,
                                       const chain::ProofGroup& group);
 /// Returns the slot at which the keys that signed the proof were replaced, or 0.
-[[nodiscard]] Slot RetiredAt(const chain::VerifiedProof& proven);
+[[nodiscard]] Slot RetiredAt(const chain::VerifiedProof& verified);
 /// Returns a line that names the signers whom an audit has to trust, or "" without --after.
-[[nodiscard]] std::string ContinuationText(const chain::VerifiedProof& proven);
+[[nodiscard]] std::string ContinuationText(const chain::VerifiedProof& verified);
 /// Returns the same facts as JSON, or null without --after.
-[[nodiscard]] text::Json ContinuationJson(const chain::VerifiedProof& proven);
+[[nodiscard]] text::Json ContinuationJson(const chain::VerifiedProof& verified);
 
 }  // namespace cairn::cli

@@ -11,7 +11,7 @@ namespace cairn::cli {
 inline constexpr std::string_view kNoColour = "\033[m";
 
 /// Returns the escape sequence that starts the node's colour; kNoColour ends it.
-[[nodiscard]] constexpr std::string_view ColourOf(NodeId node) {
+[[nodiscard]] constexpr std::string_view NodeColour(NodeId node) {
   constexpr std::array<std::string_view, kMaxNodes> kColours = {"\033[32m", "\033[33m", "\033[36m",
                                                                 "\033[35m", "\033[34m", "\033[92m",
                                                                 "\033[93m", "\033[96m", "\033[95m"};

@@ -13,7 +13,7 @@ std::string EntryText(const api::Entry& entry, bool with_value) {
          (with_value ? " = " + text::Quote(entry.value, kMaxValueBytes) : "") + "\n";
 }
 
-std::string ShownValue(bool to_terminal, const std::string& value) {
+std::string QuoteIfTerminal(bool to_terminal, const std::string& value) {
   const auto is_control = [](char c) {
     const auto octet = static_cast<unsigned char>(c);
     return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;

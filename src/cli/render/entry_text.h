@@ -17,6 +17,6 @@ namespace cairn::cli {
 [[nodiscard]] text::Json ChangeJson(const api::Entry& change, const std::string& author);
 
 /// Returns the value, quoted if it goes to a terminal and may contain control characters.
-[[nodiscard]] std::string ShownValue(bool to_terminal, const std::string& value);
+[[nodiscard]] std::string QuoteIfTerminal(bool to_terminal, const std::string& value);
 
 }  // namespace cairn::cli

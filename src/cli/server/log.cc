@@ -127,7 +127,7 @@ class ServerLogSink : public StandardError {
         emphasizes_(!style.json && (style.force_emphasis || should_color())),
         filters_(!style.force_emphasis),
         is_brief_(!style.json && !style.verbose && ::isatty(STDERR_FILENO) == 1) {
-    set_color(spdlog::level::trace, ColourOf(id));
+    set_color(spdlog::level::trace, NodeColour(id));
     struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
       writer_ = new AsyncWriter;  // Never freed, because its thread runs until exit.

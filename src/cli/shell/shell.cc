@@ -321,7 +321,7 @@ Shell::Reply Shell::RunOperation(const std::string& name, const Arguments& argum
   if (name == "get") {
     reply.result = stale_node == 0 ? client_->Get(key) : client_->GetStale(stale_node, key);
     reply.request.value = reply.result.ok() ? std::optional(reply.result.value) : std::nullopt;
-    reply.text = ShownValue(to_terminal_, reply.result.value) + "\n";
+    reply.text = QuoteIfTerminal(to_terminal_, reply.result.value) + "\n";
     return reply;
   }
   if (name == api::NameOf(Op::kDel)) {

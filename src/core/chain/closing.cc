@@ -107,7 +107,7 @@ Result<BlockPtr> SealClosingBlock(const Block& last, const ClosingOptions& optio
   if (options.prune) {
     requests.push_back(*options.prune);
   }
-  requests.push_back(MakeSkipRequest(revision.value(), options.unconfirmed_blocks));
+  requests.push_back(MakeSkipRequest(revision.value(), options.blocks_in_doubt));
   return Seal(last.slot() + 1, last.hash, std::max(time, last.header.time + 1),
               std::move(requests));
 }

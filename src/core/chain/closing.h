@@ -58,7 +58,7 @@ struct ClosingOptions {
   /// The id, role and address of each new member, sorted by id. At least one must be a voter.
   std::vector<Member> nodes = {};
   Signers keys = {};  ///< Each node's new incarnation and key. The block records only the voters'.
-  Slot unconfirmed_blocks = 0;  ///< Trailing blocks that were kept but not known to be decided.
+  Slot blocks_in_doubt = 0;  ///< Trailing blocks that were kept but not known to be decided.
   std::optional<Request> prune = std::nullopt;
   Revision highest_revision = 0;  ///< Upper bound of all old revisions, also in dropped blocks.
   /// If set, the new revision is `highest_revision` plus this amount, and the clock is not used.

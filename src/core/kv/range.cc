@@ -53,7 +53,7 @@ class PartReader {
     const TableView::Take take = [this](const Tally& tally) { return AddTally(tally); };
     const auto add = [this](const EntryView& entry) { return Add(entry); };
     const TableView::Some options{.take = range_.count_only || range_.counts_rest ? take : nullptr,
-                                  .most_erased = limits_.erased};
+                                  .most_erased = limits_.tombstones};
     return store != nullptr ? store->ScanSome(range_.from, range_.to, add, options)
                             : ScanSomeEntries(table_, range_.from, range_.to, add, options);
   }
@@ -69,7 +69,7 @@ class PartReader {
     };
     const std::string stopped_at = table_.ScanSome(
         prefix + range_.from, range_.to.empty() ? api::EndOfPrefix(prefix) : prefix + range_.to,
-        collect, {.most_erased = limits_.erased});
+        collect, {.most_erased = limits_.tombstones});
     bool keep_going = true;
     const auto add = [&](const EntryView& entry) {
       // The member row may be stale.
@@ -177,7 +177,7 @@ bool PrepareRange(const StateMachine& machine, const api::RangeCall& range,
   const bool may_scan_far =
       range.view == api::View::kPresent && range.limit == 2 && !range.count_only && IsPlain(range);
   return !may_scan_far ||
-         machine.store().SkipErased(api::KeyAfter(range.from), range.to, limits.erased);
+         machine.store().SkipTombstones(api::KeyAfter(range.from), range.to, limits.tombstones);
 }
 
 api::RangePart ReadRange(const StateMachine& machine, const api::RangeCall& range,

@@ -19,7 +19,7 @@ struct PartLimits {
   /// Bytes of keys and values. The last entry may exceed the limit.
   std::size_t bytes = kMaxRangeBytes;
   /// Tombstones that a scan of the state may step over.
-  std::size_t erased = 16'384;
+  std::size_t tombstones = 16'384;
   /// Blocks read from the ledger, and their total size.
   std::size_t blocks = 64;
   std::size_t block_bytes = 512 * 1024;

@@ -19,7 +19,7 @@ Checkpoint ReadCheckpointFields(Reader* r) {
 void Retention::SetPolicy(const RetentionPolicy& new_policy) {
   // A checkpoint file contains the hashes that the policy at its slot keeps.
   if (new_policy.drop_hashes != policy.drop_hashes ||
-      (new_policy.kind == RetentionPolicy::Kind::kAll && !ordered)) {
+      (new_policy.kind == RetentionPolicy::Kind::kAll && !forced)) {
     WithdrawPending();
   }
   policy = new_policy;
@@ -44,7 +44,7 @@ std::string EncodeRetention(const Retention& retention) {
   Writer w;
   WritePolicy(retention.policy, &w);
   WriteCheckpointFields(retention.pending, &w.U64(retention.enabled_at).U64(retention.hashes_from));
-  WriteCheckpointFields(retention.agreed, &w.U8(retention.ordered ? 1 : 0));
+  WriteCheckpointFields(retention.agreed, &w.U8(retention.forced ? 1 : 0));
   return w.Digest(retention.digest).U64(retention.agreed_at).Take();
 }
 
@@ -55,7 +55,7 @@ std::optional<Retention> DecodeRetention(std::string_view row) {
                             .enabled_at = r.U64(),
                             .hashes_from = r.U64(),
                             .pending = ReadCheckpointFields(&r),
-                            .ordered = r.U8() != 0,
+                            .forced = r.U8() != 0,
                             .agreed = ReadCheckpointFields(&r),
                             .digest = r.Digest(),
                             .agreed_at = r.U64()};

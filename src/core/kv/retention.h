@@ -38,7 +38,7 @@ struct Retention {
   Slot enabled_at = 0;   ///< Slot of the kVersion that raised the version to 3 or above.
   Slot hashes_from = 0;  ///< Slot of the last checkpoint agreed under drop_hashes, or 0.
   Checkpoint pending = {};
-  bool ordered = false;  ///< An admin forced the pending checkpoint with `cairn prune`.
+  bool forced = false;  ///< An admin forced the pending checkpoint with `cairn prune`.
   Checkpoint agreed = {};
   Hash digest = {};    ///< The agreed checkpoint's digest.
   Slot agreed_at = 0;  ///< Slot of the agreed checkpoint's kPrune.
@@ -49,7 +49,7 @@ struct Retention {
   [[nodiscard]] bool ApplyPrune(const PruneRecord& record, Slot slot);
   void WithdrawPending() {
     pending = {};
-    ordered = false;
+    forced = false;
   }
 
   friend bool operator==(const Retention&, const Retention&) = default;

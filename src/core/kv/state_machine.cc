@@ -456,7 +456,7 @@ Outcome StateMachine::ApplyRetention(const Request& request, const Block& block)
   } else if (const std::optional<CheckpointRecord> record = ParseCheckpointRequest(request);
              record && block.requests.size() == 1) {
     retention_.pending = {slot, block.hash, block.header.time, revision_, version_};
-    retention_.ordered = record->forced;
+    retention_.forced = record->forced;
   } else if (const std::optional<PruneRecord> prune = ParsePruneRequest(request);
              prune && retention_.ApplyPrune(*prune, slot)) {
     if (retention_.agreed.revision > compacted_) {

@@ -12,10 +12,10 @@ namespace {
 constexpr std::size_t kMaxGaps = 1024;
 
 /// A scan records a gap after it has stepped over this many tombstones.
-constexpr std::size_t kMinErasedPerGap = 1024;
+constexpr std::size_t kMinTombstonesPerGap = 1024;
 /// A read probes for gaps with a few short scans, each limited to a few tombstones.
 constexpr std::size_t kMaxGapProbes = 8;
-constexpr std::size_t kMaxErasedPerProbe = 64;
+constexpr std::size_t kMaxTombstonesPerProbe = 64;
 /// A delete scans up to this many keys or tombstones, and then erases the keys that it found.
 constexpr std::size_t kDeleteBatchSize = 2048;
 /// A point lookup in a table's files costs as much as scanning this many entries.
@@ -201,8 +201,8 @@ bool Store::DeleteSome(api::KeySpan* keys, KeyBudget* budget,
       undo_log_.RecordScanned(*table_, TableKey(entry.key), entry.record);
       return true;
     };
-    if (auto stopped_at =
-            ScanBetweenGaps(keys->from, *keys->to, on_entry, kDeleteBatchSize / kMinErasedPerGap)) {
+    if (auto stopped_at = ScanBetweenGaps(keys->from, *keys->to, on_entry,
+                                          kDeleteBatchSize / kMinTombstonesPerGap)) {
       budget->Spend(kDeleteBatchSize);
       rest = std::move(stopped_at);
     }
@@ -307,8 +307,8 @@ std::string Store::ScanSome(std::string_view from, std::string_view to,
   if (take) {  // A tally does not include its first key.
     options.take = [&](const Tally& tally) { return first && take(tally); };
   }
-  const std::size_t max_erased = options.most_erased;
-  std::size_t probes = std::min(kMaxGapProbes, max_erased / (2 * kMaxErasedPerProbe));
+  const std::size_t max_tombstones = options.most_erased;
+  std::size_t probes = std::min(kMaxGapProbes, max_tombstones / (2 * kMaxTombstonesPerProbe));
   for (std::string at(from);; first.reset()) {
     const Gaps::Span span = gaps_.NextSpan(at);
     if (!to.empty() && span.from >= to) {
@@ -316,7 +316,7 @@ std::string Store::ScanSome(std::string_view from, std::string_view to,
     }
     const bool last = probes == 0 || span.to.empty() || (!to.empty() && to <= span.to);
     const std::string_view end = last ? to : span.to;
-    options.most_erased = probes == 0 ? max_erased : kMaxErasedPerProbe;
+    options.most_erased = probes == 0 ? max_tombstones : kMaxTombstonesPerProbe;
     std::string rest = ScanSomeEntries(*table_, span.from, end, on_entry, options);
     const std::string next(rest.empty() ? end : rest);
     const bool found_gap = !first && !rest.empty();
@@ -332,9 +332,10 @@ std::string Store::ScanSome(std::string_view from, std::string_view to,
   }
 }
 
-bool Store::SkipErased(std::string_view from, std::string_view to, std::size_t max_erased) const {
+bool Store::SkipTombstones(std::string_view from, std::string_view to,
+                           std::size_t max_tombstones) const {
   return !ScanBetweenGaps(
-      from, to, [](const EntryView&) { return false; }, 1 + max_erased / kMinErasedPerGap);
+      from, to, [](const EntryView&) { return false; }, 1 + max_tombstones / kMinTombstonesPerGap);
 }
 
 std::optional<std::string> Store::ScanBetweenGaps(
@@ -356,7 +357,7 @@ std::optional<std::string> Store::ScanBetweenGaps(
     const bool last = span.to.empty() || (!to.empty() && to <= span.to);
     empty_from = span.from;
     const std::string rest = ScanSomeEntries(*table_, span.from, last ? to : span.to, on_entry,
-                                             {.most_erased = kMinErasedPerGap});
+                                             {.most_erased = kMinTombstonesPerGap});
     if (!keep_going || (last && rest.empty())) {
       return std::nullopt;
     }

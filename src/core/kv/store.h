@@ -137,10 +137,10 @@ class Store {
   /// Returns how many leading entries fit into about `max_bytes`; later entries may lack values.
   [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& indexes,
                                        std::size_t max_bytes, std::vector<Entry>* entries) const;
-  /// Steps over about `max_erased` tombstones before the first entry of the range, and caches them
+  /// Steps over about `max_tombstones` tombstones before the first entry of the range, and caches them
   /// as gaps for ScanViews. Returns false if more remain.
-  [[nodiscard]] bool SkipErased(std::string_view from, std::string_view to,
-                                std::size_t max_erased) const;
+  [[nodiscard]] bool SkipTombstones(std::string_view from, std::string_view to,
+                                    std::size_t max_tombstones) const;
 
  private:
   std::string_view TableKey(std::string_view key);

@@ -58,7 +58,7 @@ void ClientRequests::Manage(Token token, const api::ManageCall& call, const Auth
 void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request) {
   if (status.ok()) {
     // A client that gets kUnavailable from a removed node tries another node.
-    status = core_.RemovedAt() != 0 ? Status::Unavailable(api::Describe(situation_()))
+    status = core_.RemovedAt() != 0 ? Status::Unavailable(api::Describe(condition_()))
                                     : CheckQueueCapacity(waiting_.load(), request.request.author);
   }
   waiting_.Add(token, std::move(request));
@@ -188,7 +188,7 @@ NodeId ClientRequests::ExpireWaiting() {
 }
 
 api::Answer ClientRequests::UnavailableAnswer(bool maybe_applied) const {
-  const std::string reason = api::Describe(situation_());
+  const std::string reason = api::Describe(condition_());
   return AnswerFromStatus(
       maybe_applied ? Status::Unknown(reason + "; the request was on its way and may be applied")
                     : Status::Unavailable(reason));
@@ -332,7 +332,7 @@ bool ClientRequests::MayUseReserve(const Request& request) const {
 }
 
 Status ClientRequests::FullDisksError() const {
-  const api::FullDisks full = situation_().full;
+  const api::FullDisks full = condition_().full;
   const bool can_free_space =
       disks_.MayUseReserve() && full.effect != api::FullDisks::Effect::kStuck;
   return Status::Full(api::Describe(full) +

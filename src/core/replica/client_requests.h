@@ -29,11 +29,11 @@ class ClientRequests {
   /// `is_suspected` returns true while a peer suspects that this node's disk is stale, in which
   /// case the node must not confirm reads (R7).
   ClientRequests(
-      Core& core, const Disks& disks, std::function<api::NodeCondition()> situation,
+      Core& core, const Disks& disks, std::function<api::NodeCondition()> condition,
       std::function<bool()> is_suspected = [] { return false; })
       : core_(core),
         disks_(disks),
-        situation_(std::move(situation)),
+        condition_(std::move(condition)),
         is_suspected_(std::move(is_suspected)) {}
 
   // At the node to which the client is connected. Each request needs a new token, which identifies
@@ -135,7 +135,7 @@ class ClientRequests {
 
   Core& core_;
   const Disks& disks_;
-  std::function<api::NodeCondition()> situation_;
+  std::function<api::NodeCondition()> condition_;
   std::function<bool()> is_suspected_;
   Waiting waiting_;
   Proposals proposals_;

@@ -132,9 +132,9 @@ void Core::RebuildContacts() {
   }
   election.SetPeers(std::move(ids), table);
   std::vector<Member> updated = UpdatedPeers(log(), options.self);
-  if (contacts_.number == 0 || table != contacts_.members || peers != contacts_.peers ||
+  if (contacts_.generation == 0 || table != contacts_.members || peers != contacts_.peers ||
       updated != contacts_.updated) {
-    contacts_ = {contacts_.number + 1, std::move(table), std::move(peers), std::move(updated)};
+    contacts_ = {contacts_.generation + 1, std::move(table), std::move(peers), std::move(updated)};
   }
 }
 
@@ -162,7 +162,7 @@ Slot Core::RemovedAt() const {
   }
   const Member* const self_member = members().Find(options.self);
   const bool is_outdated = self_member != nullptr && self_member->added_slot > removal_notice_slot_;
-  return is_outdated || LeaderHint() != 0 || HasLinkedQuorum() ? 0 : removal_notice_slot_;
+  return is_outdated || LeaderHint() != 0 || HasConnectedQuorum() ? 0 : removal_notice_slot_;
 }
 
 // --- the view of the cluster

@@ -84,7 +84,7 @@ struct Core {
       return IsConnected(voter.id) && voter.VotesAs(IncarnationOf(voter.id)) && counts(voter.id);
     });
   }
-  [[nodiscard]] bool HasLinkedQuorum() const {
+  [[nodiscard]] bool HasConnectedQuorum() const {
     return HasQuorum(members(), [](NodeId /*node*/) { return true; });
   }
 

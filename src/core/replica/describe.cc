@@ -132,7 +132,7 @@ api::ReplicaStatus Replica::Report() const {
   transfer_.pruning().FillStatus(&status);
   const Micros time = core_.log().tip_block().header.time;
   status.ahead = core_.wall != 0 && time > core_.wall ? time - core_.wall : 0;
-  if (const Micros agreed = core_.QuorumWallTime(); agreed != 0 && core_.HasLinkedQuorum()) {
+  if (const Micros agreed = core_.QuorumWallTime(); agreed != 0 && core_.HasConnectedQuorum()) {
     status.skew = static_cast<std::int64_t>(core_.wall - agreed);
   }
   status.full = !disks_.HasFreeSpace();
@@ -148,9 +148,9 @@ api::ReplicaStatus Replica::Report() const {
   if (status.leaving) {
     status.words = "node " + std::to_string(status.node) + " is stopping";
   } else {
-    const api::NodeCondition situation = Assess();
-    status.words = api::Describe(situation);
-    status.situation_peer = api::AffectedPeer(situation);
+    const api::NodeCondition condition = Assess();
+    status.words = api::Describe(condition);
+    status.situation_peer = api::AffectedPeer(condition);
   }
   return status;
 }

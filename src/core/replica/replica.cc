@@ -335,7 +335,7 @@ void Replica::HandOnRequests() {
 
 void Replica::FollowMembers() {
   core_.UpdateContacts();
-  if (std::exchange(contacts_number_, contacts().number) == contacts().number) {
+  if (std::exchange(contacts_number_, contacts().generation) == contacts().generation) {
     return;
   }
   next_prepare_ = core_.now;  // a candidate asks its new peers at once

@@ -362,7 +362,7 @@ class Replica {
   std::uint64_t greatest_round_;
   NodeId ack_to_ = 0;  // the leader that gets an Accepted once the write is durable
   Leadership leadership_;
-  std::uint64_t contacts_number_ = core_.contacts().number;  // that `sent_` follows
+  std::uint64_t contacts_number_ = core_.contacts().generation;  // that `sent_` follows
   Micros leads_since_ = 0;
   Slot beat_decided_ = 0;  // the decided slot that the last heartbeats named
   Slot told_decided_ = 0;  // the one that watched followers know, as a leader

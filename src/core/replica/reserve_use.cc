@@ -21,7 +21,7 @@ bool HasAnyKey(const kv::Store& store, const api::KeySpan& keys) {
   if (!keys.to) {
     return store.GetHead(keys.from).has_value();
   }
-  if (!store.SkipErased(keys.from, *keys.to, kMaxSkippedTombstones)) {
+  if (!store.SkipTombstones(keys.from, *keys.to, kMaxSkippedTombstones)) {
     return true;
   }
   bool found = false;

@@ -113,7 +113,7 @@ bool StuckLinks::ReachesQuorum() const {
 }
 
 bool StuckLinks::IsCutOff() const {
-  return (!ReachesQuorum() && core_.HasLinkedQuorum()) ||
+  return (!ReachesQuorum() && core_.HasConnectedQuorum()) ||
          IsStuck(core_.LeaderHint(), core_.options.self);
 }
 

@@ -36,10 +36,10 @@ ConnectionTracker::Connection ConnectionTracker::Identify(int fd) const {
   if (::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &own_size) != 0 ||
       PortOf(own) != port_ ||
       ::getpeername(fd, reinterpret_cast<sockaddr*>(&other), &other_size) != 0) {
-    return {.remote = kUnknownAddress, .source = kUnknownAddress};
+    return {.remote = kUnknownAddress, .remote_endpoint = kUnknownAddress};
   }
   return {.remote = FormatIpAddress(other, other_size),
-          .source = FormatIpEndpoint(other, other_size)};
+          .remote_endpoint = FormatIpEndpoint(other, other_size)};
 }
 
 void ConnectionTracker::OnAccepted(int fd) {
@@ -112,8 +112,8 @@ void ConnectionTracker::RemoveUnauthenticated(int fd) {
 }
 
 void ConnectionTracker::Disconnect(int fd) {
-  const std::string source = Identify(fd).source;
-  if (source != kUnknownAddress && source == connections_.at(fd).source) {
+  const std::string source = Identify(fd).remote_endpoint;
+  if (source != kUnknownAddress && source == connections_.at(fd).remote_endpoint) {
     (void)::shutdown(fd, SHUT_RDWR);
   }
   RemoveUnauthenticated(fd);
@@ -135,14 +135,14 @@ void ConnectionTracker::EnforceByteLimit() {
   }
 }
 
-std::string ConnectionTracker::RemoteOf(int fd) const {
+std::string ConnectionTracker::RemoteAddressOf(int fd) const {
   const auto found = connections_.find(fd);
   return found == connections_.end() ? kUnknownAddress : found->second.remote;
 }
 
-std::string ConnectionTracker::SourceOf(int fd) const {
+std::string ConnectionTracker::RemoteEndpointOf(int fd) const {
   const auto found = connections_.find(fd);
-  return found == connections_.end() ? kUnknownAddress : found->second.source;
+  return found == connections_.end() ? kUnknownAddress : found->second.remote_endpoint;
 }
 
 }  // namespace cairn::net

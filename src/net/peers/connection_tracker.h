@@ -46,14 +46,14 @@ class ConnectionTracker {
 
   [[nodiscard]] std::size_t count() const { return connections_.size(); }
   /// These return the other side's "address" and "address:port", for log messages.
-  [[nodiscard]] std::string RemoteOf(int fd) const;
-  [[nodiscard]] std::string SourceOf(int fd) const;
+  [[nodiscard]] std::string RemoteAddressOf(int fd) const;
+  [[nodiscard]] std::string RemoteEndpointOf(int fd) const;
 
  private:
   struct Connection {
     UnauthenticatedSet::Id unauthenticated_id = 0;  // 0 once authenticated or disconnected
     std::string remote;
-    std::string source;
+    std::string remote_endpoint;
     std::string user = {};
     NodeId node = 0;
     std::uint64_t received = 0;  // bytes, at `progress_at`

@@ -342,7 +342,7 @@ void PeerNetwork::Impl::NoteAddress() {
   if (lives.size() >= kLivesWithAddress) {
     lives.erase(lives.begin());
   }
-  lives.emplace_back(said.stamp.run_id, router->source());
+  lives.emplace_back(said.stamp.run_id, router->remote_endpoint());
 }
 
 std::optional<replica::Inbound> PeerNetwork::Impl::TakeFromPeer() {

@@ -150,7 +150,7 @@ bool Router::ProcessEvents() {
       CheckUser(fd);
     } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
       if (handshake_failed_ && secret_) {
-        on_drop_(DescribeDenial(connections_.RemoteOf(fd), "peer port", std::nullopt));
+        on_drop_(DescribeDenial(connections_.RemoteAddressOf(fd), "peer port", std::nullopt));
       }
       connections_.OnClosed(fd);
     }
@@ -201,7 +201,7 @@ std::string_view Router::user_id() const {
 
 std::string Router::remote() const {
   const char* const address = zmq_msg_gets(body_.handle(), "Peer-Address");
-  return address == nullptr ? connections_.RemoteOf(connection_fd()) : address;
+  return address == nullptr ? connections_.RemoteAddressOf(connection_fd()) : address;
 }
 
 int Router::connection_fd() const { return zmq_msg_get(body_.handle(), ZMQ_SRCFD); }

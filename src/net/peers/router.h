@@ -66,7 +66,9 @@ class Router {
   [[nodiscard]] NodeId authenticated_node() const { return handler_.OwnerOf(user_id()); }
   /// These return the sender's "address" and "address:port", for log messages.
   [[nodiscard]] std::string remote() const;
-  [[nodiscard]] std::string source() const { return connections_.SourceOf(connection_fd()); }
+  [[nodiscard]] std::string remote_endpoint() const {
+    return connections_.RemoteEndpointOf(connection_fd());
+  }
   /// Records that the frame came from `node`, so that its connection counts as authenticated.
   void MarkAuthenticated(NodeId node) {
     connections_.MarkAuthenticated(connection_fd(), user_id(), node);

@@ -263,10 +263,10 @@ Listener::ReceiveResult Listener::Receive() {
         current_ = &connection;
         EnqueueIfMore(connection);
         return ReceiveResult::kMessage;
-      case ZmtpReader::ParseResult::kRefused:
+      case ZmtpReader::ParseResult::kMalformed:
         current_ = &connection;
         EnqueueIfMore(connection);
-        return ReceiveResult::kRefused;
+        return ReceiveResult::kMalformed;
       case ZmtpReader::ParseResult::kPing:
         SendControl(connection, ZmtpPong(connection.input.body(), connection.input.curve()));
         EnqueueIfMore(connection);

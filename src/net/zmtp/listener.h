@@ -83,10 +83,10 @@ class Listener {
     return !ready_.empty() || !sending_.empty() || !deferred_handshakes_.empty();
   }
   enum class ReceiveResult : std::uint8_t {
-    kNone,     ///< There is no message.
-    kMessage,  ///< The accessors below describe it until the next Receive, Poll or Tick.
-    kRefused,  ///< A message had the wrong number of frames, and was dropped.
-    kDenied,   ///< A client was not admitted; see remote() and key().
+    kNone,       ///< There is no message.
+    kMessage,    ///< The accessors below describe it until the next Receive, Poll or Tick.
+    kMalformed,  ///< A message had the wrong number of frames, and was dropped.
+    kDenied,     ///< A client was not admitted; see remote() and key().
   };
   [[nodiscard]] ReceiveResult Receive();
   [[nodiscard]] Id from() const { return current_->id; }

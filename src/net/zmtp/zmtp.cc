@@ -259,7 +259,7 @@ ZmtpReader::ParseResult ZmtpReader::HandlePart(bool more) {
   }
   parts_ = 0;
   delimited_ = part == 1;
-  return discards_ ? ParseResult::kRefused : ParseResult::kMessage;
+  return discards_ ? ParseResult::kMalformed : ParseResult::kMessage;
 }
 
 std::string ZmtpGreeting(bool has_admission) {

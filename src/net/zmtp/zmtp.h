@@ -64,7 +64,7 @@ class ZmtpReader {
   enum class ParseResult : std::uint8_t {
     kIncomplete,      ///< More bytes are needed.
     kMessage,         ///< body() and delimited() describe it until the next call of any function.
-    kRefused,         ///< A message had the wrong frames, and was dropped.
+    kMalformed,       ///< A message had the wrong frames, and was dropped.
     kPing,            ///< Answer it with ZmtpPong(body()).
     kHandshakeReply,  ///< Send handshake_reply() at once.
     kDenied,          ///< Not admitted: send handshake_reply() and close. See key().

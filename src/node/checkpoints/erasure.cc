@@ -45,7 +45,7 @@ void Erasure::CheckForRequest() {
       due_slot_ = std::max(due_slot_, requested_slot_);
     }
   }
-  if (const kv::Retention& retention = durable_->machine->retention(); retention.ordered) {
+  if (const kv::Retention& retention = durable_->machine->retention(); retention.forced) {
     requested_slot_ = retention.pending.slot;
   }
 }

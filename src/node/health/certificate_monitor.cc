@@ -142,9 +142,9 @@ void CertificateMonitor::Poll(Metrics* metrics) {
   logged_notes_ = std::move(notes);
   metrics->Set(Metric::kCertificateRejected, problem_.empty() ? 0 : 1);
   if (const TlsIdentity current = identity()) {
-    const net::http::CertificateExpiries& facts = net::http::GetExpiries(current);
-    metrics->Set(Metric::kCertificateExpiry, static_cast<double>(facts.node.time));
-    metrics->Set(Metric::kAuthorityExpiry, static_cast<double>(facts.authority.time));
+    const net::http::CertificateExpiries& expiries = net::http::GetExpiries(current);
+    metrics->Set(Metric::kCertificateExpiry, static_cast<double>(expiries.node.time));
+    metrics->Set(Metric::kAuthorityExpiry, static_cast<double>(expiries.authority.time));
   }
 }
 
@@ -158,10 +158,10 @@ std::vector<std::string> CertificateMonitor::Notes() const {
                         : "keeps its old TLS settings: " + problem_);
   }
   if (current != nullptr) {
-    const net::http::CertificateExpiries& facts = net::http::GetExpiries(current);
-    AddExpiryNote(facts.node, "renew it; the node loads the new file by itself", &notes);
-    AddExpiryNote(facts.authority, "replace it, or delete it from the file if no client needs it",
-                  &notes);
+    const net::http::CertificateExpiries& expiries = net::http::GetExpiries(current);
+    AddExpiryNote(expiries.node, "renew it; the node loads the new file by itself", &notes);
+    AddExpiryNote(expiries.authority,
+                  "replace it, or delete it from the file if no client needs it", &notes);
     if (const std::string flaw = net::http::FindProblemExceptExpiry(current); !flaw.empty()) {
       notes.push_back("TLS clients may fail because of " + flaw);
     }

@@ -40,7 +40,7 @@ struct NodeFacts {
   /// The revision at the newest agreed checkpoint; 0 if there is none.
   Revision pruned_revision = 0;
   Slot members_at = 0;  ///< The slot of the applied member table; 0 if there is none.
-  Slot admitted = 0;    ///< The slot that added this node (Member::added_slot).
+  Slot added_slot = 0;  ///< The slot that added this node (Member::added_slot).
   /// The monotonic time since which the node has known no leader with a majority, or else 0.
   Micros leaderless_since = 0;
   /// The time since which it has received no changes (no leader, or a full disk), or else 0.

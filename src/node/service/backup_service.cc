@@ -25,7 +25,7 @@ constexpr std::size_t kMaxBackupHolds = 64;
 }  // namespace
 
 bool BackupThrottle::Postpone(engine::InboundCall& call, Micros now) {
-  if (share_.IsDue(now)) {
+  if (limiter_.IsDue(now)) {
     return false;
   }
   postponed_.push_back(std::move(call));
@@ -33,13 +33,13 @@ bool BackupThrottle::Postpone(engine::InboundCall& call, Micros now) {
 }
 
 std::vector<engine::InboundCall> BackupThrottle::TakeDue(Micros now) {
-  return share_.IsDue(now) ? std::exchange(postponed_, {}) : std::vector<engine::InboundCall>();
+  return limiter_.IsDue(now) ? std::exchange(postponed_, {}) : std::vector<engine::InboundCall>();
 }
 
 void BackupThrottle::RecordCall(Micros time, Slot applied, Micros now) {
-  share_ = {};
+  limiter_ = {};
   if (std::exchange(applied_, applied) != applied) {
-    share_.RecordWork(now, now + time);
+    limiter_.RecordWork(now, now + time);
   }
 }
 
@@ -141,7 +141,7 @@ Result<api::BackupPart> BackupService::ServeBlocks(Slot first, Slot last) const 
 }
 
 Result<api::BackupPart> BackupService::ServeHeads(Slot first, Slot last) const {
-  if (replica_->heads().missing_slot() != 0) {
+  if (replica_->heads().unreadable_slot() != 0) {
     return Status::Unavailable("this node lacks a block that names the keys of the members");
   }
   Writer notes;

@@ -37,7 +37,7 @@ class BackupThrottle {
 
  private:
   std::vector<engine::InboundCall> postponed_;
-  engine::DutyCycleLimiter share_;
+  engine::DutyCycleLimiter limiter_;
   Slot applied_ = 0;  // As of the previous call.
 };
 

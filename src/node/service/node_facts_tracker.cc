@@ -80,7 +80,7 @@ bool NodeFactsTracker::Update(bool leaving, Micros now) {
   facts_.retains_all = machine.retention().policy.kind == RetentionPolicy::Kind::kAll;
   facts_.pruned_revision = machine.retention().agreed.revision;
   facts_.members_at = machine.members().changed_slot;
-  facts_.admitted = own == nullptr ? 0 : own->added_slot;
+  facts_.added_slot = own == nullptr ? 0 : own->added_slot;
   return facts_ != before;
 }
 

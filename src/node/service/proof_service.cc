@@ -293,7 +293,7 @@ bool ProofService::TryAnswer(PendingProof& pending, Micros now) {
   Result<chain::Proof> proof = Status::Unavailable(
       applied < slot ? "this node has not reached slot " + std::to_string(slot) +
                            "; its newest is " + std::to_string(applied)
-      : heads.missing_slot() != 0 ? "this node lacks a block that names the keys of the members"
+      : heads.unreadable_slot() != 0 ? "this node lacks a block that names the keys of the members"
       : heads.origin().empty() ? "the chain does not name the keys of the members yet: all nodes "
                                  "must be up once"
                                : "no majority of the members has signed a head in time");
@@ -310,7 +310,7 @@ bool ProofService::TryAnswer(PendingProof& pending, Micros now) {
   return AddStatement(pending, now);
 }
 
-Result<chain::ProofSource> ProofService::ReadArchive(const PendingProof& pending) {
+Result<chain::ProofSource> ProofService::ReadProofSource(const PendingProof& pending) {
   const std::vector<SignerList>& lists = replica_->heads().signer_lists();
   while (signer_blocks_.size() < lists.size()) {
     const Result<BlockPtr> block = durable_->ledger->Read(lists[signer_blocks_.size()].last_slot);
@@ -319,34 +319,34 @@ Result<chain::ProofSource> ProofService::ReadArchive(const PendingProof& pending
     }
     signer_blocks_.push_back(block.value());
   }
-  chain::ProofSource archive{
+  chain::ProofSource source{
       durable_->history->SubtreeReader(), signer_blocks_, {}, durable_->history->kept_tiles()};
   for (const replica::HeadToKeep& head : replica_->heads().kept_heads()) {
-    archive.heads.push_back(head.note);
+    source.heads.push_back(head.note);
   }
-  archive.after = AuditedHeadSize(pending.call);
-  return archive;
+  source.after = AuditedHeadSize(pending.call);
+  return source;
 }
 
 Result<chain::Proof> ProofService::Prove(const api::HeadCall& call, const PendingProof& pending) {
   const replica::CollectedHead& head = replica_->heads().newest();
-  const Result<chain::ProofSource> archive = ReadArchive(pending);
+  const Result<chain::ProofSource> source = ReadProofSource(pending);
   const Result<BlockPtr> block = durable_->ledger->Read(head.size - 1);
-  if (!archive.ok() || !block.ok()) {
-    return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
+  if (!source.ok() || !block.ok()) {
+    return source.ok() ? Status::Unavailable(block.status().message()) : source.status();
   }
-  return chain::ProveHead(archive.value(), *block.value(), call.older, head.note);
+  return chain::ProveHead(source.value(), *block.value(), call.older, head.note);
 }
 
 Result<chain::Proof> ProofService::Prove(const api::ReceiptCall& call, PendingProof& pending) {
   const api::Caller* const caller = pending.caller.get();
   const std::string& head = replica_->heads().newest().note;
-  const Result<chain::ProofSource> archive = ReadArchive(pending);
-  if (archive.ok() && !call.header.empty()) {
+  const Result<chain::ProofSource> source = ReadProofSource(pending);
+  if (source.ok() && !call.header.empty()) {
     chain::Proof block;
     block.header = call.header;
     block.slot = call.slot;
-    return chain::RefreshProof(archive.value(), std::move(block), head);
+    return chain::RefreshProof(source.value(), std::move(block), head);
   }
   const Result<BlockPtr> block = durable_->ledger->Read(call.slot);
   // Finding a request by its key needs the block's effects, which the base does not keep.
@@ -362,8 +362,8 @@ Result<chain::Proof> ProofService::Prove(const api::ReceiptCall& call, PendingPr
                                   "was made before still verifies"),
                   has_hash ? Reason::kNeedsArchive : Reason::kNone);
   }
-  if (!archive.ok() || !block.ok()) {
-    return archive.ok() ? Status::Unavailable(block.status().message()) : archive.status();
+  if (!source.ok() || !block.ok()) {
+    return source.ok() ? Status::Unavailable(block.status().message()) : source.status();
   }
   const Result<std::uint32_t> index = FindRequestIndex(*block.value(), call, *durable_->machine);
   CAIRN_RETURN_IF_ERROR(index.status());
@@ -380,7 +380,7 @@ Result<chain::Proof> ProofService::Prove(const api::ReceiptCall& call, PendingPr
     const api::OperationInfo* const row = api::FindOperation(requests[index.value()].op);
     std::get<api::ReceiptCall>(pending.call).with_outcome &= row != nullptr && row->is_client_op;
   }
-  return chain::ProveRequest(archive.value(), *block.value(), index.value(), !call.hash_only, head);
+  return chain::ProveRequest(source.value(), *block.value(), index.value(), !call.hash_only, head);
 }
 
 }  // namespace cairn::node

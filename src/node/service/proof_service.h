@@ -62,7 +62,7 @@ class ProofService {
   [[nodiscard]] Result<chain::Proof> Prove(const api::HeadCall& call, const PendingProof& pending);
   [[nodiscard]] Result<chain::Proof> Prove(const api::ReceiptCall& call, PendingProof& pending);
   /// Collects the stored data for the call's proof. Returns kUnavailable if a block is missing.
-  [[nodiscard]] Result<chain::ProofSource> ReadArchive(const PendingProof& pending);
+  [[nodiscard]] Result<chain::ProofSource> ReadProofSource(const PendingProof& pending);
 
   ports::ClientPort* port_;
   replica::Replica* replica_;

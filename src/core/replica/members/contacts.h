@@ -13,7 +13,7 @@ namespace cairn::replica {
 
 struct Contacts {
   /// A generation number that grows whenever a field below changes; never 0.
-  std::uint64_t number = 0;
+  std::uint64_t generation = 0;
   /// From the decided blocks. Until the chain has a table, addresses come from the cluster file.
   Members members = {};
   /// The nodes to dial, ascending and without this node. Only id and address are set. The address

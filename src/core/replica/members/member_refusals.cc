@@ -168,11 +168,12 @@ api::Answer RefuseSecondChange(Slot open_slot, const std::string& awaited) {
                            ". Try again when `cairn member list` shows no open change");
 }
 
-api::Answer RefuseBehind(NodeId node, bool linked) {
-  return RefusedChange(ChangeRefusal::kBehind,
-                       FormatMemberName(node) +
-                           (linked ? " is still catching up: try again when it has"
-                                   : " is not connected to the leader: start it, and try again"));
+api::Answer RefuseBehind(NodeId node, bool is_connected) {
+  return RefusedChange(
+      ChangeRefusal::kBehind,
+      FormatMemberName(node) + (is_connected
+                                    ? " is still catching up: try again when it has"
+                                    : " is not connected to the leader: start it, and try again"));
 }
 
 api::Answer RefuseBeforeReadmission(NodeId node) {

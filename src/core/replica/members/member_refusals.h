@@ -27,7 +27,7 @@ namespace cairn::replica {
 [[nodiscard]] api::Answer RefuseNewerMember(const Member& member);
 [[nodiscard]] api::Answer RefuseLastVoter(NodeId node);
 [[nodiscard]] api::Answer RefuseSecondChange(Slot open_slot, const std::string& awaited);
-[[nodiscard]] api::Answer RefuseBehind(NodeId node, bool linked);
+[[nodiscard]] api::Answer RefuseBehind(NodeId node, bool is_connected);
 [[nodiscard]] api::Answer RefuseBeforeReadmission(NodeId node);
 /// `after` is the table without the node, and `absent` lists its unavailable voters.
 [[nodiscard]] api::Answer RefuseWithoutQuorum(NodeId node, const Members& after,

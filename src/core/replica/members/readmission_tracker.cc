@@ -46,14 +46,15 @@ bool HasUnappliedSignerList(const Core& core) {
   return false;
 }
 
-std::optional<Request> IfAcceptable(const Core& core, Request request) {
+std::optional<Request> CheckedIdentifyRequest(const Core& core, Request request) {
   return IsAcceptableFor(core, request, core.log().IncarnationsAt(core.log().tip()))
              ? std::optional(std::move(request))
              : std::nullopt;
 }
 
 std::optional<Request> TryMakeIdentifyRequest(const Core& core, const Signers& named) {
-  return IfAcceptable(core, MakeIdentifyRequest(core.machine->signers().last_slot, named));
+  return CheckedIdentifyRequest(core,
+                                MakeIdentifyRequest(core.machine->signers().last_slot, named));
 }
 
 std::optional<Request> TryMakeRegroupRequest(const Core& core, const Incarnations& voters) {

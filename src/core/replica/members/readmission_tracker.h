@@ -20,7 +20,7 @@ namespace cairn::replica {
 [[nodiscard]] SignerKey SignerKeyOf(const Core& core, NodeId node, Incarnation incarnation);
 [[nodiscard]] bool HasUnappliedSignerList(const Core& core);
 /// Returns the kIdentify request, or nullopt if acceptors would refuse it in the next block.
-[[nodiscard]] std::optional<Request> IfAcceptable(const Core& core, Request request);
+[[nodiscard]] std::optional<Request> CheckedIdentifyRequest(const Core& core, Request request);
 /// Builds a list that updates the `named` signers. Returns nullopt if acceptors would refuse it.
 [[nodiscard]] std::optional<Request> TryMakeIdentifyRequest(const Core& core, const Signers& named);
 /// M3: builds a list that replaces all signers by the `voters` whose keys this node knows. Returns

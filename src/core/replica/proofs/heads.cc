@@ -17,7 +17,7 @@ constexpr Micros kLostProofsDelay = 2 * kSecond;
 }  // namespace
 
 Heads::Heads(Core& core, KnownHeads known)
-    : core_(core), newcomers_(core), unverified_notes_(std::move(known.kept)) {
+    : core_(core), readmissions_(core), unverified_notes_(std::move(known.kept)) {
   if (known.lists.empty() && known.unreadable_slot == 0) {
     known.unreadable_slot = core_.machine->signers().last_slot;
   }
@@ -25,8 +25,8 @@ Heads::Heads(Core& core, KnownHeads known)
 }
 
 void Heads::SetSigners(KnownHeads known) {
-  missing_slot_ = known.unreadable_slot;
-  if (missing_slot_ == 0) {
+  unreadable_slot_ = known.unreadable_slot;
+  if (unreadable_slot_ == 0) {
     known.kept = std::exchange(unverified_notes_, {});
     signer_history_ = SignerHistory(std::move(known), core_.machine->applied());
   }
@@ -65,8 +65,8 @@ bool Heads::IsRenewalDue() const {
 }
 
 std::string Heads::DescribeWait() const {
-  if (missing_slot_ != 0) {
-    return "the repair of block " + std::to_string(missing_slot_) + ", which names signing keys";
+  if (unreadable_slot_ != 0) {
+    return "the repair of block " + std::to_string(unreadable_slot_) + ", which names signing keys";
   }
   if (HasUnappliedSignerList(core_) ||
       TryMakeRegroupRequest(core_, core_.log().IncarnationsAt(core_.log().tip()))) {
@@ -104,7 +104,7 @@ std::vector<NodeId> Heads::MissingSigners() const {
 
 void Heads::OnApplied(const Block& block) {
   const SignerList& signers = core_.machine->signers();
-  if (signers.last_slot != block.slot() || missing_slot_ != 0) {
+  if (signers.last_slot != block.slot() || unreadable_slot_ != 0) {
     return;
   }
   signer_history_.Add(block, signers);
@@ -122,7 +122,7 @@ void Heads::Tick() {
 
 void Heads::Run() {
   ServeSignRequests();
-  newcomers_.Poll();
+  readmissions_.Poll();
   if (signer_lists().empty()) {
     return;
   }
@@ -173,7 +173,7 @@ void Heads::CheckLostProofs() {
   // A quorum of the voters is a majority of the signers, unless the set of signers has changed.
   const bool only_silent = holders.other_key.empty() && !signer_lists().back().regrouped;
   // A node that is cut off or far behind can't judge this.
-  if (enough || only_silent || core_.LeaderHint() == 0 || !core_.HasLinkedQuorum() ||
+  if (enough || only_silent || core_.LeaderHint() == 0 || !core_.HasConnectedQuorum() ||
       applied + core_.options.recent_blocks < core_.MaxPeerDecided()) {
     keys_missing_since_ = 0;
     lost_proofs_.reset();
@@ -324,7 +324,7 @@ bool Heads::TryKeep(const std::string& note) {
 }
 
 void Heads::OnKeptHead(NodeId from, Incarnation incarnation, const KeptHead& kept) {
-  newcomers_.OnKeptHead(from, incarnation, kept);
+  readmissions_.OnKeptHead(from, incarnation, kept);
   if (!signer_lists().empty() && signer_history_.NeedsKeptHead() && TryKeep(kept.note)) {
     collection_.reset();
     last_started_at_ = 0;  // Start the next collection at once.

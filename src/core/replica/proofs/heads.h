@@ -84,15 +84,15 @@ class Heads {
 
   /// Returns the slot of an unreadable block that names signers, or 0. This node signs and proves
   /// nothing until the block is repaired and the driver has called SetSigners.
-  [[nodiscard]] Slot missing_slot() const { return missing_slot_; }
+  [[nodiscard]] Slot unreadable_slot() const { return unreadable_slot_; }
   /// Sets the signer lists. `known` must come from ReadSigners and cover all applied blocks.
   void SetSigners(KnownHeads known);
 
   /// See ReadmissionTracker::MayReadmit.
   [[nodiscard]] bool MayReadmit(NodeId node, Incarnation incarnation) {
-    return newcomers_.MayReadmit(node, incarnation, signer_history_.KeptSize());
+    return readmissions_.MayReadmit(node, incarnation, signer_history_.KeptSize());
   }
-  [[nodiscard]] const ReadmissionTracker& newcomers() const { return newcomers_; }
+  [[nodiscard]] const ReadmissionTracker& readmissions() const { return readmissions_; }
 
   void OnApplied(const Block& block);
   void OnAskHead(NodeId from, const AskHead& ask) { sign_requests_[from] = ask; }
@@ -141,8 +141,8 @@ class Heads {
 
   Core& core_;
   SignerHistory signer_history_;
-  ReadmissionTracker newcomers_;
-  Slot missing_slot_ = 0;
+  ReadmissionTracker readmissions_;
+  Slot unreadable_slot_ = 0;
   std::vector<std::string> unverified_notes_;  // Of the kept heads, while a block is missing.
   std::map<NodeId, AskHead> sign_requests_;
   std::optional<Collection> collection_;

@@ -53,7 +53,7 @@ std::optional<Request> MakeRecoveryProposal(const Core& core, const Incarnations
       reported.try_emplace(node, Signer{voters.at(node), signer.key});
     }
   }
-  return IfAcceptable(core, MakeRecoveryRequest(known, reported));
+  return CheckedIdentifyRequest(core, MakeRecoveryRequest(known, reported));
 }
 
 /// Changes one node's key at a time, so that no list is a recovery unless an operator requests it.
@@ -77,7 +77,7 @@ void Replica::ProposeSigners() {
   }
   const Signers& known = core_.machine->signers().signers;
   const Incarnations voters = core_.log().IncarnationsAt(core_.log().tip());
-  const Signers reported = ReportedKeys(core_, voters, heads_.newcomers());
+  const Signers reported = ReportedKeys(core_, voters, heads_.readmissions());
   std::optional<Request> request;
   if (known.empty()) {
     request =
@@ -92,7 +92,7 @@ void Replica::ProposeSigners() {
     request = TryMakeRegroupRequest(core_, voters);
   }
   if (!request && heads_.IsRenewalDue()) {
-    request = IfAcceptable(core_, chain::MakeRenewalRequest(core_.machine->signers()));
+    request = CheckedIdentifyRequest(core_, chain::MakeRenewalRequest(core_.machine->signers()));
   }
   if (request && !HasUnappliedSignerList(core_)) {  // Only one list may be in flight.
     ExtendForCluster(*std::move(request));

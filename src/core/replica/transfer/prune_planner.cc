@@ -80,14 +80,14 @@ bool PrunePlanner::PolicyAllows() const {
   const kv::Retention& retention = core_.machine->retention();
   switch (retention.policy.kind) {
     case RetentionPolicy::Kind::kCompacted:
-      return retention.ordered || core_.machine->compacted() >= retention.pending.revision;
+      return retention.forced || core_.machine->compacted() >= retention.pending.revision;
     case RetentionPolicy::Kind::kPeriod:
-      return retention.ordered ||
+      return retention.forced ||
              core_.BlockTime() >= retention.pending.time + retention.policy.seconds * kSecond;
     case RetentionPolicy::Kind::kAll:
       break;
   }
-  return retention.ordered;
+  return retention.forced;
 }
 
 std::optional<Request> PrunePlanner::NextRecordForPending(const CheckpointVotes& votes) {
@@ -110,7 +110,7 @@ std::optional<Request> PrunePlanner::NextRecordForPending(const CheckpointVotes&
   }
   replace_at_.reset();
   replacements_ = std::min(replacements_ + 1, kMaxReplaceDoublings);
-  return MakeCheckpointRequest({retention.ordered});
+  return MakeCheckpointRequest({retention.forced});
 }
 
 std::string PrunePlanner::DescribeWait(const CheckpointVotes& votes) const {

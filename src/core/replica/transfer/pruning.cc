@@ -170,7 +170,7 @@ std::optional<Request> Pruning::NextRecord() {
 bool Pruning::HasForcedCheckpointFor(Slot slot) const {
   // Let an earlier request that makes progress finish, or requests could replace each other
   // forever.
-  return retention().ordered && (retention().pending.slot > slot || CountVotes().MayAgree());
+  return retention().forced && (retention().pending.slot > slot || CountVotes().MayAgree());
 }
 
 Base Pruning::AgreedBase() const {

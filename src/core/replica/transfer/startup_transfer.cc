@@ -52,7 +52,7 @@ void StartupTransfer::Step(const Inbound& inbound, Micros now) {
   now_ = now;
   // These are the checks of Fencing that need no state and no log.
   if (outcome_ || inbound.era != options_.era ||
-      peer_memory_.OnMessage(inbound.from, inbound.incarnation, inbound.stamp, now) !=
+      run_tracker_.OnMessage(inbound.from, inbound.incarnation, inbound.stamp, now) !=
           PeerRunTracker::Verdict::kAccepted) {
     return;
   }

@@ -104,7 +104,7 @@ class StartupTransfer {
   Effects effects_;
   std::optional<Outcome> outcome_;
 
-  PeerRunTracker peer_memory_{paxos::Timing().silence};
+  PeerRunTracker run_tracker_{paxos::Timing().silence};
   std::map<NodeId, std::uint64_t> run_ids_;
   std::map<NodeId, ClusterVersion> supported_versions_;  // From each peer's last heartbeat.
   Slot max_peer_base_ = 0;                               // The highest base in any heartbeat.

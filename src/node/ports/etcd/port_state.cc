@@ -77,19 +77,19 @@ RpcStatus PortState::RejectWithoutLeader(std::string_view call) const {
   return NoLeaderError();
 }
 
-std::uint64_t ComputeMemberId(const Hash& cluster, NodeId node, Slot admitted) {
+std::uint64_t ComputeMemberId(const Hash& cluster, NodeId node, Slot added_slot) {
   // Every node id fits in the lowest four bits.
-  return ((ReadU64At(cluster, 8) ^ (admitted << 4U)) & ~std::uint64_t{0xF}) | node;
+  return ((ReadU64At(cluster, 8) ^ (added_slot << 4U)) & ~std::uint64_t{0xF}) | node;
 }
 
-std::uint64_t PortState::MemberId(NodeId node, Slot admitted) const {
-  return ComputeMemberId(config.cluster, node, admitted);
+std::uint64_t PortState::MemberId(NodeId node, Slot added_slot) const {
+  return ComputeMemberId(config.cluster, node, added_slot);
 }
 
 void PortState::FillHeader(Revision revision, etcdserverpb::ResponseHeader* header) const {
   const NodeFacts node = bridge().facts();
   header->set_cluster_id(ReadU64At(config.cluster, 0) | 1U);
-  header->set_member_id(MemberId(config.self, node.admitted));
+  header->set_member_id(MemberId(config.self, node.added_slot));
   header->set_revision(static_cast<std::int64_t>(revision));
   header->set_raft_term(std::max<std::uint64_t>(node.term, 1));
 }

@@ -100,7 +100,7 @@ struct ServerConfig {
 };
 
 /// Like PortState::MemberId, for the cluster with this genesis block hash.
-[[nodiscard]] std::uint64_t ComputeMemberId(const Hash& cluster, NodeId node, Slot admitted);
+[[nodiscard]] std::uint64_t ComputeMemberId(const Hash& cluster, NodeId node, Slot added_slot);
 
 /// Shared by all watch streams of a port.
 struct WatchLimits {
@@ -139,7 +139,7 @@ struct PortState {
   /// a crash test this also reports the name `call` to the test.
   [[nodiscard]] RpcStatus RejectWithoutLeader(std::string_view call) const;
   /// Returns a member's etcd id, which differs between clusters and between uses of one node id.
-  [[nodiscard]] std::uint64_t MemberId(NodeId node, Slot admitted) const;
+  [[nodiscard]] std::uint64_t MemberId(NodeId node, Slot added_slot) const;
   /// Fills a response header with `revision`, the cluster and member ids, and the current term.
   void FillHeader(Revision revision, etcdserverpb::ResponseHeader* header) const;
 };

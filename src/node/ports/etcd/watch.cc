@@ -49,7 +49,7 @@ Watch::Watch(Runner* runner, const Channel::Context& context, const WatchCreateR
       op(query),
       task(runner, context.caller, context.connection) {}
 
-void Watch::HurryTo(Revision barrier) {
+void Watch::RequestProgress(Revision barrier) {
   // The node knows how far an open call has got, whereas a new call must search the blocks again.
   if (!task.RequestProgress(barrier)) {
     op.RequestProgress();

@@ -37,7 +37,7 @@ struct Watch {
   /// Returns whether the output holds only the start of a revision that takes several outputs.
   [[nodiscard]] bool BeginsLargeRevision();
   /// Makes the running op report that it has reached `barrier`, without waiting for changes.
-  void HurryTo(Revision barrier);
+  void RequestProgress(Revision barrier);
 
   const std::int64_t id;
   const bool wants_puts;

@@ -442,7 +442,7 @@ void WatchStream::SetBarrier(Micros waited) {
     }
     SetBehind(&watch, true);
     if (watch.state == Watch::State::kReading) {
-      watch.HurryTo(revision);
+      watch.RequestProgress(revision);
     } else if (watch.state != Watch::State::kBlocked) {
       ReadNext(&watch);
     }

@@ -153,7 +153,7 @@ std::optional<InboundCall> NativePort::Next() {
     switch (listener_->Receive()) {
       case net::Listener::ReceiveResult::kNone:
         return std::nullopt;
-      case net::Listener::ReceiveResult::kRefused:
+      case net::Listener::ReceiveResult::kMalformed:
         RecordDrop("dropped a message to the client port: it has the wrong number of frames");
         break;
       case net::Listener::ReceiveResult::kDenied:

@@ -123,7 +123,7 @@ TEST_F(ProveVerbTest, AProofIsComparedWithTheHeadThatTheUserRemembers) {
   const std::string known = KeepHead(Stage(), 30, 0);
   const ProofFile file = OpenProof(known, Stage().trusted()).value();
   const client::HeadStore memory(client::StateDirectory("heads"));
-  ASSERT_TRUE(memory.Update(file.proof, file.proven).ok());
+  ASSERT_TRUE(memory.Update(file.proof, file.verified).ok());
   EXPECT_TRUE(Contains(Run({"prove", "verify", known}).out, "agrees with the head of 30 blocks"));
   EXPECT_TRUE(
       Contains(Run({"prove", "verify", KeepHead(Stage(), 38, 0)}).out, "not compared with"));

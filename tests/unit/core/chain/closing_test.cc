@@ -21,7 +21,7 @@ ClosingOptions OfTheSameNodes(Slot listed) {
           .signers = {listed, {{1, {1, {{5, 6}}}}, {2, {2, {{7, 8}}}}}},
           .nodes = InitialMembers({1, 2}).entries,
           .keys = NewNodes(),
-          .unconfirmed_blocks = 3};
+          .blocks_in_doubt = 3};
 }
 
 TEST(ClosingOptions, NamesVersionIncarnationsKeysAndTheTimeAsRevision) {

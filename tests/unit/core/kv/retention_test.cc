@@ -100,7 +100,7 @@ TEST_F(RetentionTest, RetainAllWithdrawsACheckpointUnlessItWasOrdered) {
   Add({MakeCheckpointRequest({.forced = true})});
   Add({MakeRetainRequest({})});
   EXPECT_EQ(Add({MakePruneRequest({8, kDigest, 3})}), Code::kOk);
-  EXPECT_FALSE(retention().ordered);
+  EXPECT_FALSE(retention().forced);
 }
 
 TEST_F(RetentionTest, ACheckpointKeepsTheHashesOfItsOwnPolicy) {

@@ -13,11 +13,11 @@ TEST(CoreTest, WhoIsNotHeardIsMissingAndWhoForgotHasNoVote) {
   OneCore node;
   node.HearLife(3, 77);
   EXPECT_EQ(node->MissingVoters(), Nodes{2});
-  EXPECT_FALSE(node->HasLinkedQuorum());
+  EXPECT_FALSE(node->HasConnectedQuorum());
   node.Hear(2);
   EXPECT_EQ(node->MissingVoters(), Nodes{});
   EXPECT_EQ(node->VotersToReadmit(), Nodes{3});
-  EXPECT_TRUE(node->HasLinkedQuorum());
+  EXPECT_TRUE(node->HasConnectedQuorum());
 }
 
 TEST(CoreTest, ItsGoalIsWhatTheNodesKnowThatAreLinkedWithIt) {

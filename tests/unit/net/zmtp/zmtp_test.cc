@@ -49,7 +49,7 @@ std::vector<std::string> TakeAll(ZmtpReader& reader) {
       case ZmtpReader::ParseResult::kMessage:
         taken.emplace_back((reader.delimited() ? "|" : "") + std::string(reader.body()));
         break;
-      case ZmtpReader::ParseResult::kRefused:
+      case ZmtpReader::ParseResult::kMalformed:
         taken.emplace_back("-");
         break;
       case ZmtpReader::ParseResult::kPing:

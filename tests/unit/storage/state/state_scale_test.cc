@@ -120,18 +120,18 @@ class EmptiedStore {
 };
 
 TEST(StateScaleTest, TheWorkOfAReadGrowsWithItsKeysAndNoPartIsLong) {
-  const kv::PartLimits limits{.entries = 50, .erased = 200, .versions = 100};
+  const kv::PartLimits limits{.entries = 50, .tombstones = 200, .versions = 100};
   const auto few = EmptiedStore(1'000, limits).Measure();
   const auto many = EmptiedStore(8'000, limits).Measure();
   for (const auto& [read, cost] : many) {
     EXPECT_LE(cost.steps, 9 * few.at(read).steps) << read;
-    EXPECT_LE(cost.most_steps, 2 * limits.erased) << read;
+    EXPECT_LE(cost.most_steps, 2 * limits.tombstones) << read;
   }
   EXPECT_EQ(many.at("deleted: past count").count, 8'000U);
   EXPECT_EQ(many.at("deleted: past range").count, 8'000U);
   EXPECT_EQ(many.at("deleted: count").count, 0U);
   EXPECT_GT(many.at("deleted: range").steps, 8'000U) << "the first read steps over them";
-  EXPECT_LT(many.at("deleted: count").steps, limits.erased);
+  EXPECT_LT(many.at("deleted: count").steps, limits.tombstones);
 
   if (const char* keys = std::getenv("CAIRN_SCALE_KEYS")) {
     const auto ms = [](Clock::duration time) { return time / std::chrono::milliseconds(1); };

@@ -132,7 +132,7 @@ TEST_F(TalliesTest, PartsThatEndAtDeletedKeysMissNothing) {
   const auto keys_of = [](const kv::TableView& table, api::RangeCall range, std::size_t erased) {
     std::pair<std::vector<api::Entry>, std::uint64_t> all;
     do {
-      const api::RangePart part = kv::ReadRange(table, {}, range, {.erased = erased});
+      const api::RangePart part = kv::ReadRange(table, {}, range, {.tombstones = erased});
       all.first.insert(all.first.end(), part.entries.begin(), part.entries.end());
       all.second += part.count;
       EXPECT_TRUE(part.next.empty() || part.next > range.from);
@@ -166,7 +166,7 @@ TEST_F(TalliesTest, KeysThatReturnOverDeletedOnesAreReadManyAtATime) {
   int parts = 0;
   do {
     ASSERT_LT(++parts, 100) << "a part passes 200 deletions";
-    const api::RangePart part = kv::ReadRange(*state_, {}, range, {.erased = 200});
+    const api::RangePart part = kv::ReadRange(*state_, {}, range, {.tombstones = 200});
     keys += part.entries.size();
     range.from = part.next;
   } while (!range.from.empty());
@@ -176,7 +176,7 @@ TEST_F(TalliesTest, KeysThatReturnOverDeletedOnesAreReadManyAtATime) {
 TEST_F(TalliesTest, DeletedKeysAreNotTakenForMoreByWhoAsksForOneMore) {
   Write(0, 500, 1);
   Write(2, 498, std::nullopt);
-  const kv::PartLimits few{.erased = 50};
+  const kv::PartLimits few{.tombstones = 50};
   const api::RangePart part = kv::ReadRange(*state_, {}, {.limit = 3}, few);
   EXPECT_EQ(part.count, 1U);
   EXPECT_EQ(part.next, Key(1));
@@ -202,7 +202,7 @@ TEST_F(TalliesTest, TheKeyBehindManyDeletedOnesIsFoundInBoundedSteps) {
   Write(1, 19'998, std::nullopt);
   const kv::StateMachine machine(state_.get(), 10);
   const api::RangeCall one_more{.from = Key(0), .limit = 2};
-  const kv::PartLimits few{.erased = 1'000};
+  const kv::PartLimits few{.tombstones = 1'000};
   int steps = 1;
   while (!kv::PrepareRange(machine, one_more, few)) {
     ASSERT_LT(++steps, 45) << "a step passes 1,024 records: a put and a deletion for each key";

@@ -52,7 +52,7 @@ class TombstonesTest : public ::testing::Test {
       return true;
     };
     for (std::string from = "q/"; !from.empty();) {
-      from = store_->ScanSome(from, "q0", add, {.most_erased = kv::PartLimits().erased});
+      from = store_->ScanSome(from, "q0", add, {.most_erased = kv::PartLimits().tombstones});
     }
     EXPECT_EQ(keys, std::vector{key});
     return counters.internal_key_skipped_count + counters.internal_delete_skipped_count +

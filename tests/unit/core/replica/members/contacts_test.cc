@@ -18,12 +18,12 @@ std::vector<NodeId> IdsToDial(OneNode& node) {
 TEST(ContactsTest, AVoterTalksToItsTableAndToWhoeverIsAheadOfIt) {
   OneNode node({.chain = paxos::ChainWithTable()});
   node->SetListed(paxos::VotersAs({1, 2, 3, 4}));
-  const std::uint64_t number = node->contacts().number;
+  const std::uint64_t number = node->contacts().generation;
   node.Follow(2);
   node.Start(4, 3);
   node.Peer(4).version = kFourthVersion;
   node.Pass(100'000);
-  EXPECT_EQ(node->contacts().number, number);
+  EXPECT_EQ(node->contacts().generation, number);
   node.Peer(4).tip = node.Peer(4).decided = 900;
   node.Pass(20'000);
   EXPECT_EQ(IdsToDial(node), (std::vector<NodeId>{2, 3, 4}));
@@ -45,10 +45,10 @@ std::vector<BlockPtr> ChainThatMovesNode3() {
 TEST(ContactsTest, AnAcceptedUpdateAddsAnAddressUntilItIsCut) {
   OneNode node({.chain = paxos::ChainWithTable()});
   const Ballot ballot = node.Follow(2);
-  const std::uint64_t number = node->contacts().number;
+  const std::uint64_t number = node->contacts().generation;
   node.Hear(2, paxos::Accept{ballot, 1, ChainThatMovesNode3().back()});
   node.Turns();
-  EXPECT_GT(node->contacts().number, number);
+  EXPECT_GT(node->contacts().generation, number);
   EXPECT_EQ(node->contacts().peers.back().address.host, "db3");
   ASSERT_EQ(node->contacts().updated.size(), 1U);
   EXPECT_EQ(node->contacts().updated[0].id, 3U);
