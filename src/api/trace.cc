@@ -137,7 +137,7 @@ Result<std::uint32_t> ParseTraceKinds(const std::vector<std::string>& args) {
 
 const TraceTypeInfo& GetTraceTypeInfo(TraceEventType type) {
   const TraceTypeInfo& info = kTraceTypes.at(static_cast<std::size_t>(type));
-  CAIRN_CHECK(info.type == type, "the rows of the trace are in the order of its verbs");
+  CAIRN_CHECK(info.type == type, "the rows of the trace are in the order of its event types");
   return info;
 }
 

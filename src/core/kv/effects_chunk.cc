@@ -10,14 +10,14 @@ namespace cairn::kv {
 
 EffectsChunk::EffectsChunk(const Table& table, Slot slot, std::size_t number)
     : EffectsChunk(table.Get(RowKey(slot, number)).value_or("")) {
-  CAIRN_CHECK(!deleted_keys_.empty(), "the state has every piece of the effects of a block");
+  CAIRN_CHECK(!deleted_keys_.empty(), "the state has every chunk of a block's effects");
 }
 
 EffectsChunk::EffectsChunk(std::string bytes) : bytes_(std::move(bytes)) {
   Reader r(bytes_);
   while (!r.AtEnd()) {
     deleted_keys_.push_back({r.Raw(r.Varint()), {r.Varint(), r.Varint()}});
-    CAIRN_CHECK(r.ok(), "a piece of the effects of a block is whole");
+    CAIRN_CHECK(r.ok(), "a chunk of a block's effects is complete");
   }
 }
 

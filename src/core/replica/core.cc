@@ -68,7 +68,7 @@ Core::Core(Options opts, const RecoveredState& recovered, kv::StateMachine* stat
   CAIRN_CHECK(log().tip() == recovered.head.tip, "the blocks of a ledger end at its tip");
   CAIRN_CHECK(base.slot <= recovered.head.decided, "the block of a base is decided");
   CAIRN_CHECK(options.self != 0 && options.self <= kMaxNodes, "a replica has the id of a node");
-  CAIRN_CHECK(options.run_id != 0, "0 is no life");
+  CAIRN_CHECK(options.run_id != 0, "a run id is not 0");
   CAIRN_CHECK(options.max_slots_in_flight > 0 && options.max_block_requests > 0 &&
                   options.catch_up_blocks > 0,
               "a limit of 0 is none");

@@ -22,7 +22,7 @@ void UnauthenticatedSet::Remove(Id id, const std::string& address) {
 }
 
 UnauthenticatedSet::Id UnauthenticatedSet::NextToEvict() const {
-  CAIRN_CHECK(count_ > 0, "there is a stranger");
+  CAIRN_CHECK(count_ > 0, "there is an unauthenticated connection");
   const auto largest = std::ranges::max_element(
       by_address_, {}, [](const auto& entry) { return entry.second.size(); });
   return *largest->second.begin();

@@ -12,12 +12,12 @@ namespace cairn::ports {
 
 ClientPorts::ClientPorts(std::vector<std::unique_ptr<ClientPort>> ports)
     : ports_(std::move(ports)), epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
-  CAIRN_CHECK(!ports_.empty(), "a node has a door");
+  CAIRN_CHECK(!ports_.empty(), "a node has a port");
   CAIRN_CHECK(epoll_fd_ >= 0, "a start has descriptors to spare");
   for (const auto& port : ports_) {
     epoll_event event{.events = EPOLLIN, .data = {}};
     CAIRN_CHECK(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, port->descriptor(), &event) == 0,
-                "a door has a descriptor of its own");
+                "a port has a descriptor of its own");
   }
 }
 

@@ -19,7 +19,7 @@ class CatchUp {
   /// `batch_blocks` is the maximum size of a batch, at least 1. `timeout` applies to each request.
   CatchUp(std::size_t batch_blocks, Micros timeout)
       : batch_blocks_(batch_blocks), timeout_(timeout) {
-    CAIRN_CHECK(batch_blocks > 0, "a piece of the chain has blocks");
+    CAIRN_CHECK(batch_blocks > 0, "a batch has blocks");
   }
 
   void SetTimeout(Micros timeout) { timeout_ = timeout; }
