@@ -100,6 +100,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
     const bool is_current = IsCurrentForBackup(node.report->replica, head.size - 1);
     if (first == 0 && (nodes.reachable.empty() || (is_current && !has_current))) {
       nodes.base = base.value();
+      nodes.policy = node.report->replica.policy;
     }
     has_current = has_current || is_current;
     nodes.reachable.push_back(node.node);

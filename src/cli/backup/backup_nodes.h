@@ -20,7 +20,8 @@ struct BackupNodes {
   std::uint64_t id = 0;                    ///< See api::BackupCall::backup.
   /// The base with which a full backup begins, taken from the first up-to-date node.
   backup::BaseDescriptor base = {};
-  Slot highest_base = 0;  ///< The highest base of any node.
+  Slot highest_base = 0;        ///< The highest base of any node.
+  RetentionPolicy policy = {};  ///< As reported by the node that `base` is from.
 };
 
 /// Surveys the nodes for a backup from slot `first` up to `head`. Returns kCompacted if `first` is

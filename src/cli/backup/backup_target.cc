@@ -4,9 +4,11 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/common/coding.h"
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/offline/backup_files.h"
+#include "cli/offline/file_source.h"
 #include "formats/backup/frame_reader.h"
 
 namespace cairn::cli {
@@ -43,6 +45,16 @@ Status CheckDraftPath(const std::string& file, const std::string& after) {
                              "first; name another file, or move it away");
 }
 
+/// Returns 0 if the backup has no base, or if its second frame is unreadable.
+Slot ReadBaseSlot(const std::string& file) {
+  backup::FrameReader frames(offline::MakeFileSource(file));
+  const auto start = frames.Next();
+  const auto second = start.ok() ? frames.Next() : start;
+  return second.ok() && second.value() && second.value()->kind == backup::FrameKind::kBase
+             ? Reader(second.value()->content).U64()
+             : 0;
+}
+
 Result<BackupTarget> InspectBackupTarget(const std::string& file, const std::string& after) {
   namespace fs = std::filesystem;
   std::error_code ignored;
@@ -71,6 +83,7 @@ Result<BackupTarget> InspectBackupTarget(const std::string& file, const std::str
   }
   if (start.ok()) {
     target.existing = start.value();
+    target.existing_base = ReadBaseSlot(file);
   }
   return target;
 }
@@ -98,6 +111,15 @@ Status CheckReplaceable(const BackupTarget& target, const backup::StartFrame& ne
                          ": it is from before a restore; name another file, or move it away");
   }
   return target.existing->first < next.first ? StillNeededError(target.path) : Status::Ok();
+}
+
+Status CheckKeepsPrunedBlocks(const BackupTarget& target, Slot base) {
+  if (!target.existing || base <= target.existing_base || base < target.existing->first) {
+    return Status::Ok();
+  }
+  return Status::Usage(target.path +
+                       " has blocks that the cluster has pruned, and may be their only copy; name "
+                       "another file, or remove it if you no longer need that history");
 }
 
 }  // namespace cairn::cli

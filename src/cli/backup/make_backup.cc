@@ -249,6 +249,10 @@ Result<BackupJob> TakeBackup(const Invocation& command, const BackupOptions& opt
     return draft ? draft->Append(bytes) : WriteToOutput(command.streams, bytes);
   };
   Status status = CheckReplaceable(target.value(), job.start);
+  // A retention policy gives up old blocks by design, and a job that reuses a name must go on.
+  if (status.ok() && job.nodes.policy.kind == RetentionPolicy::Kind::kAll) {
+    status = CheckKeepsPrunedBlocks(target.value(), job.nodes.base.slot);
+  }
   status = status.ok() ? WriteBackup(command.client, options.after, sink, &progress, &job) : status;
   status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(command.streams);
   if (!status.ok() && status.code() != Code::kUnavailable) {
