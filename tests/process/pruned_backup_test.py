@@ -59,6 +59,39 @@ class PrunedCase:
 
 
 class PrunedBackup(PrunedCase, ProcessTest):
+    def test_a_backup_does_not_replace_the_only_copy_of_what_an_admin_has_pruned(self):
+        full, _ = self.back_up("full")
+        self.stage.write()
+        later, _ = self.back_up("later", "--after", full)
+        for path in (full, later, self.cluster.directory / "with-base"):
+            if not path.exists():
+                self.back_up(path.name)
+                self.back_up(path.name)  # Nothing was pruned in between.
+            before = path.read_bytes()
+            self.stage.write()
+            self.stage.prune()
+            self.fails(2, "has blocks that the cluster has pruned", "backup", path)
+            self.assertEqual(path.read_bytes(), before)
+        self.ok("retain", "30d")  # A job must keep working while a policy prunes.
+        self.back_up("full")
+
+    def test_a_refreshed_receipt_leaves_a_copy_with_the_signatures_of_witnesses(self):
+        receipt, lines = self.cluster.directory / "receipt", self.cluster.directory / "lines"
+        kept = receipt.with_name("receipt.witnessed")
+        self.ok("put", "signed", "yes", "--receipt", receipt)
+        self.ok("receipt", "refresh", receipt)
+        self.assertFalse(kept.exists())
+        for signature in ("AAAAAAECAwQ=", "AAAAAAUGBwg="):
+            lines.write_text(f"— witness {signature}\n", "utf-8")
+            self.ok("head", "join", receipt, lines)
+            witnessed = receipt.read_bytes()
+            if kept.exists():
+                self.fails(2, "move that file away", "receipt", "refresh", receipt)
+                self.assertEqual(receipt.read_bytes(), witnessed)
+                kept.unlink()
+            self.assertIn("receipt.witnessed", self.ok("receipt", "refresh", receipt).err)
+            self.assertEqual(kept.read_bytes(), witnessed)
+
     def test_a_full_backup_begins_with_the_base_and_brings_the_cluster_back(self):
         stage = self.stage
         old, _ = self.back_up("old")

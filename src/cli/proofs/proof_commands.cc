@@ -62,11 +62,6 @@ std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
          "\nquorum majority\n";
 }
 
-bool FileExists(const std::string& file) {
-  std::error_code ignored;
-  return std::filesystem::exists(storage::AbsolutePath(file), ignored);
-}
-
 Status CheckHistoryIsCurrent(const client::HeadStore::CheckedProof& checked) {
   return checked.lacks_recovery
              ? Status::Integrity(
@@ -211,22 +206,12 @@ int RefreshReceipt(const Invocation& command, const CommandArgs& args,
                           ": the file belongs to another cluster, a restore has lost its block, or "
                           "somebody rewrote the history; the file was not changed"));
   }
-  if (renewed.ok() && proof->statement && !renewed->proof.statement) {
-    const std::string kept = file + ".outcome";
-    const Result<chain::Proof> earlier = ReadProof(kept);
-    const bool is_free = !FileExists(kept) || (earlier.ok() && earlier.value() == proof.value());
-    const Status saved =
-        is_free
-            ? config::SaveTextFile(storage::AbsolutePath(kept), chain::FormatProof(proof.value()))
-            : Status::Usage(
-                  "the new receipt would lack the outcome, and the earlier one can't be kept as " +
-                  kept + ", which exists: move that file away");
-    if (!saved.ok()) {
-      return Reject(command, "receipt", saved);
+  if (renewed.ok()) {
+    const Result<std::string> notice = KeepIfRefreshLoses(file, proof.value(), renewed->proof);
+    if (!notice.ok()) {
+      return Reject(command, "receipt", notice.status());
     }
-    *command.streams.err << (args.no_outcome ? "the new receipt has no outcome"
-                                             : "the nodes can't sign the request's outcome again")
-                         << ", so the earlier receipt is kept as " << kept << "\n";
+    *command.streams.err << notice.value();
   }
   return WriteProof(command, "receipt", renewed, file, /*replaces=*/true);
 }

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -18,6 +19,7 @@
 #include "client/link/cluster_pin.h"
 #include "config/cluster.h"
 #include "config/file_edit.h"
+#include "core/chain/note.h"
 #include "core/chain/recovery.h"
 #include "storage/files/files.h"
 
@@ -25,6 +27,15 @@ namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kProofChunkBytes = std::size_t{1} << 20;
+
+/// The nodes sign under names that begin with the cluster key, which is a head's first line.
+bool HasWitnessSignature(const std::string& head) {
+  const Result<chain::Note> note = chain::ParseNote(head);
+  const std::string origin = head.substr(0, head.find('\n'));
+  return note.ok() && std::ranges::any_of(note->signatures, [&](const chain::NoteSignature& line) {
+           return !line.name.starts_with(origin);
+         });
+}
 
 Result<config::Cluster> FindCluster(const std::string& config) {
   const Result<std::string> path = config::FindClusterFile(config);
@@ -253,6 +264,25 @@ Status CheckProofPathUnused(const std::string& file) {
 Status SaveNewProof(const std::string& file, const std::string& bytes) {
   const Status unused = CheckProofPathUnused(file);
   return unused.ok() ? config::SaveTextFile(storage::AbsolutePath(file), bytes) : unused;
+}
+
+Result<std::string> KeepIfRefreshLoses(const std::string& file, const chain::Proof& earlier,
+                                       const chain::Proof& refreshed) {
+  const bool loses_outcome = earlier.statement && !refreshed.statement;
+  if (!loses_outcome && !HasWitnessSignature(earlier.head)) {
+    return std::string();
+  }
+  const std::string copy = file + (loses_outcome ? ".outcome" : ".witnessed");
+  const std::string lost = loses_outcome ? "the outcome" : "the signatures of witnesses";
+  const Result<chain::Proof> existing = ReadProof(copy);
+  if (::access(copy.c_str(), F_OK) == 0 && !(existing.ok() && existing.value() == earlier)) {
+    return Status::Usage("the new receipt would lack " + lost +
+                         ", and the earlier one can't be kept as " + copy +
+                         ", which exists: move that file away");
+  }
+  CAIRN_RETURN_IF_ERROR(
+      config::SaveTextFile(storage::AbsolutePath(copy), chain::FormatProof(earlier)));
+  return "the new receipt lacks " + lost + ", so the earlier receipt is kept as " + copy + "\n";
 }
 
 std::string HeadText(const chain::VerifiedProof& proven) {

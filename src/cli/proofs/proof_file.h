@@ -58,6 +58,11 @@ void ReadProofParts(const std::string& path,
 /// which could be a backup, the start of an audit, or the only proof of pruned changes.
 [[nodiscard]] Status CheckProofPathUnused(const std::string& file);
 [[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
+/// Saves `earlier` beside `file` if `refreshed` lacks its outcome or its witnesses' signatures.
+/// Returns a line that reports the copy, or "". Returns kUsage if another file has the copy's name.
+[[nodiscard]] Result<std::string> KeepIfRefreshLoses(const std::string& file,
+                                                     const chain::Proof& earlier,
+                                                     const chain::Proof& refreshed);
 
 /// Example: "40 blocks, signed by nodes 1, 4 and 5 of 5 members, 2026-11-23 02:04:56.000000 UTC"
 [[nodiscard]] std::string HeadText(const chain::VerifiedProof& proven);
