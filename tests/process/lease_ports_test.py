@@ -1,5 +1,6 @@
 """Leases and locks that cairn and etcdctl share."""
 
+import json
 import os
 import subprocess
 import urllib.request
@@ -37,6 +38,20 @@ class LeasePorts(SharedClusterTest):
                 cluster.cairn("get", "job/", "--prefix", "--json").lines) == 2)
             self.assertEqual(cluster.cairn("lease", "revoke", "--", name).code, 0)
             self.assertEqual(waiter.wait(PATIENCE), 3, "the command has seen the holder's key")
+
+    def ask(self, path, **request):
+        url = f"http://127.0.0.1:{self.cluster.etcd_port(1)}/v3/{path}"
+        with urllib.request.urlopen(url, json.dumps(request).encode(), PATIENCE) as reply:
+            return json.load(reply)
+
+    def test_etcds_port_lists_leases_by_their_remaining_time_and_rounds_it_down(self):
+        granted = {"5": 3000, "9": 1000, "7": 2000}
+        for lease, seconds in granted.items():
+            self.ask("lease/grant", ID=lease, TTL=seconds)
+            self.addCleanup(self.ask, "lease/revoke", ID=lease)
+            self.assertLess(int(self.ask("lease/timetolive", ID=lease)["TTL"]), seconds)
+        listed = [lease["ID"] for lease in self.ask("lease/leases")["leases"]]
+        self.assertEqual([lease for lease in listed if lease in granted], ["9", "7", "5"])
 
     def test_a_new_lease_has_one_spelling_at_both_ports(self):
         for _ in range(8):

@@ -82,7 +82,10 @@ RpcStatus Serve(Job* job, const etcdserverpb::LeaseTimeToLiveRequest& request,
         if (leases.empty()) {
           return RpcStatus();
         }
-        response->set_ttl(static_cast<std::int64_t>(leases.front().remaining / kSecond));
+        // etcd rounds down, so it never reports the full time, even right after the grant.
+        const Micros remaining =
+            std::min(leases.front().remaining, leases.front().seconds * kSecond - 1);
+        response->set_ttl(static_cast<std::int64_t>(remaining / kSecond));
         response->set_grantedttl(leases.front().seconds);
         return keys ? ListLeaseKeys(job, leases.front().id, *response) : RpcStatus();
       });
@@ -92,7 +95,9 @@ RpcStatus Serve(Job* job, const etcdserverpb::LeaseLeasesRequest& /*request*/,
                 etcdserverpb::LeaseLeasesResponse* response) {
   return job->CallNode<api::Answer>(api::LeaseCall{}, [job, response](const api::Answer& answer) {
     job->FillHeader(answer.revision, response->mutable_header());
-    for (const api::LeaseState& lease : api::DecodeLeases(answer.value)) {
+    std::vector<api::LeaseState> leases = api::DecodeLeases(answer.value);
+    std::ranges::stable_sort(leases, {}, &api::LeaseState::remaining);  // As in etcd.
+    for (const api::LeaseState& lease : leases) {
       response->add_leases()->set_id(static_cast<std::int64_t>(lease.id));
     }
     return RpcStatus();

@@ -18,6 +18,9 @@ bool LacksFilter(const WatchCreateRequest& request, WatchCreateRequest::FilterTy
 }  // namespace
 
 std::string ToWatchQuery(const WatchCreateRequest& request, Revision now, ops::WatchQuery* query) {
+  if (request.start_revision() < 0) {
+    return "etcdserver: mvcc: required revision has been compacted";  // Clients compare the text.
+  }
   api::KeySpan span;
   const std::string key = request.key().empty() ? std::string(1, '\0') : request.key();
   if (const RpcStatus status = ToKeySpan(key, request.range_end(), &span); !status.ok()) {
@@ -25,9 +28,6 @@ std::string ToWatchQuery(const WatchCreateRequest& request, Revision now, ops::W
   }
   if (span.to && !span.to->empty() && *span.to <= span.from) {
     return "mvcc: watcher range is empty";
-  }
-  if (request.start_revision() < 0) {
-    return "mvcc: the start revision is negative";
   }
   const auto start = static_cast<Revision>(request.start_revision());
   *query = {.from = span.from,

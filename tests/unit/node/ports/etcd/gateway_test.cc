@@ -167,7 +167,7 @@ TEST_P(GatewayTest, LeasesLiveAndEndAsClientsExpect) {
   EXPECT_NE(Ask("lease/grant", {{"TTL", 0}})["ID"], "0");
   Ask("kv/put", {{"key", kA}, {"lease", "77"}});
   EXPECT_EQ(Ask("kv/lease/timetolive", {{"ID", 77}, {"keys", true}}).dump(),
-            R"({"ID":"77","TTL":"30","grantedTTL":"30","keys":["YQ=="]})");
+            R"({"ID":"77","TTL":"29","grantedTTL":"30","keys":["YQ=="]})");
   EXPECT_EQ(Ask("lease/timetolive", {{"ID", 78}})["TTL"], "-1");
   EXPECT_EQ(Ask("lease/leases", Json::object())["leases"].size(), 2U);
   Ask("lease/revoke", {{"ID", 77}});

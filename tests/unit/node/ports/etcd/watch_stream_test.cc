@@ -310,6 +310,7 @@ TEST_F(WatchStreamTest, ARefusedWatchSaysWhyAndAnswersKeepTheirOrder) {
     EXPECT_EQ(answers[i].watch_id(), -1);
     EXPECT_FALSE(answers[i].cancel_reason().empty());
   }
+  EXPECT_EQ(answers[2].cancel_reason(), "etcdserver: mvcc: required revision has been compacted");
   EXPECT_TRUE(answers[4].canceled() && answers[4].watch_id() == 9);
   EXPECT_TRUE(answers[5].created() && !answers[5].canceled() && answers[5].watch_id() == 9);
 }
