@@ -177,8 +177,7 @@ class ReleasedProofsUnderKnownHeads(ProcessTest):
                 accept = [f"--accept-recovery={word}"
                           for group in own for word in group["recoveries"]]
                 heads = [name for name in names if name.endswith("-head.proof")]
-                # The sample of 0.6.0 has only the proofs of one audit, with one head.
-                self.assertGreater(len(heads), 0 if archive.name == "1064a802.tar.xz" else 3)
+                self.assertGreater(len(heads), 3)
                 for head in heads:
                     done = run_cairn("prove", "verify", *names, "--cluster-key", key, *accept,
                                      "--head", head, cwd=folder)

@@ -396,8 +396,6 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", help="the commit of the release, which names the archive")
-    parser.add_argument("--only-audit", action="store_true",
-                        help="make only the proofs that continue a file, which takes seconds")
     options = parser.parse_args()
     path = HERE / "proofs" / f"{options.name}.tar.xz"
     if path.exists():
@@ -406,15 +404,9 @@ def main():
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         with contextlib.closing(Cluster(3, name="proofs")) as cluster:
-            if options.only_audit:
-                proofs = Collector(cluster.form(), folder, recorded)
-                audit(proofs)
-                proofs.record_verdicts()
-            else:
-                export = from_a_cluster_with_keys(cluster, folder, recorded)
-        if not options.only_audit:
-            with contextlib.closing(Cluster(3, name="imported", etcd=True)) as cluster:
-                from_an_imported_cluster(cluster, folder, recorded, export)
+            export = from_a_cluster_with_keys(cluster, folder, recorded)
+        with contextlib.closing(Cluster(3, name="imported", etcd=True)) as cluster:
+            from_an_imported_cluster(cluster, folder, recorded, export)
         (folder / "recorded.json").write_text(json.dumps(recorded, indent=1))
         pack(files_of(folder, folder.rglob("*")), f"{folder.parent}/", path)
     print(f"{path}: {path.stat().st_size:,} bytes")
