@@ -1,6 +1,6 @@
 #pragma once
-// Parses lease ids. cairn writes an id as 16 hexadecimal digits (text::ClientText). etcd's clients
-// may omit leading zeros, and write ids of 2^63 and above as negative numbers.
+// Parses lease ids. cairn writes an id as 16 hexadecimal digits. etcd's clients may omit leading
+// zeros, and write ids of 2^63 and above as negative numbers.
 
 #include <optional>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
 // Observes the leader of an election, which is the first key of a queue (wait_in_queue.h). Outputs
 // that entry at the start, whenever its value is written, and whenever another key becomes first.
-// An empty output comes about once a second. After its first read the op retries while the cluster
-// is unavailable, so it ends only if it is cancelled or denied.
+// While nothing changes, it outputs an empty list about once a second. After its first read the op
+// retries while the cluster is unavailable, so it ends only if it is cancelled or denied.
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
-// The cluster's membership as the chain records it (R12). The log and the state machine both track
-// it with these functions.
+// The cluster's membership as the chain records it (rule R12 in core/paxos/rules.h). The log and
+// the state machine both track it with these functions.
 //
 //   kMembers   u8 1 | u64 slot of the previous kMembers, or 0 | u8 count | entries, ids ascending
 //   entry      u32 length | u32 node | u8 role | u64 incarnation (0 unless a voter) |

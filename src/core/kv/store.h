@@ -137,8 +137,8 @@ class Store {
   /// Returns how many leading entries fit into about `max_bytes`; later entries may lack values.
   [[nodiscard]] std::size_t FillValues(const std::vector<std::size_t>& indexes,
                                        std::size_t max_bytes, std::vector<Entry>* entries) const;
-  /// Steps over about `max_tombstones` tombstones before the first entry of the range, and caches them
-  /// as gaps for ScanViews. Returns false if more remain.
+  /// Steps over about `max_tombstones` tombstones before the first entry of the range, and caches
+  /// them as gaps for ScanViews. Returns false if more remain.
   [[nodiscard]] bool SkipTombstones(std::string_view from, std::string_view to,
                                     std::size_t max_tombstones) const;
 

@@ -13,8 +13,8 @@ struct TxnBudget {
   std::int64_t keys = kMaxTxnKeys;
   std::int64_t bytes = kMaxTxnBytes;
 
-  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded,
-  /// because nodes differ in where they store them (R11).
+  /// Returns false if the entry exceeds the budget. Values count whether or not they are loaded:
+  /// nodes differ in where they store them, and the result must be the same on all nodes.
   bool Charge(const EntryView& entry) {
     bytes -= static_cast<std::int64_t>(entry.key.size() + ValueSize(entry.record));
     return --keys >= 0 && bytes >= 0;

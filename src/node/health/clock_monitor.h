@@ -1,6 +1,6 @@
 #pragma once
 // Warns if this node's clock differs from a quorum's, or if the chain's block times are in the
-// future (R11). Agreement does not depend on clocks, but the operator should know.
+// future. Agreement does not depend on clocks, but the operator should know.
 
 #include <cstdint>
 #include <optional>

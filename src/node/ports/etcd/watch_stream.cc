@@ -242,8 +242,8 @@ void WatchStream::ReadNext(Watch* watch, bool immediately) {
 
 void WatchStream::Run(Watch* watch) {
   if (large_revision_ && large_revision_->watch == watch) {
-    watch->op
-        .RequestProgress();  // The whole stream waits for this read, so it must not wait for changes.
+    // The whole stream waits for this read, so it must not wait for changes.
+    watch->op.RequestProgress();
   }
   watch->state = Watch::State::kReading;
   watch->task.Run(&watch->op, [this, watch](Task::Event event) { OnTaskEvent(watch, event); });
