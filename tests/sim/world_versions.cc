@@ -128,6 +128,9 @@ void World::CheckVersionOf(NodeId id, const replica::Outbound& message) {
       slot <= leader.leadership().tip || accept->block->requests.front().client == 0) {
     return;
   }
+  if (slot <= accept->decided) {
+    return;  // An outdated leader passes on the decided blocks that it fetches from a newer one.
+  }
   for (Slot before = machine(id).applied() + 1; before < slot; ++before) {
     if (RequiredVersion(*leader.acceptor().log().At(before)) >= kFloorVersion) {
       return;
