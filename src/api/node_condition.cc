@@ -59,6 +59,13 @@ std::string DescribeReplaced(const NodeCondition& condition) {
          ". Start any node that is down. If too few have kept their data, see `cairn help recover`";
 }
 
+std::string DescribeNoMajority(const NodeCondition& condition) {
+  return "no majority: only " + std::to_string(condition.connected) + " of " +
+         std::to_string(condition.voter_count) +
+         (condition.connected == 1 ? " nodes is" : " nodes are") + " reachable, and " +
+         std::to_string(QuorumOf(condition.voter_count)) + " are needed";
+}
+
 std::string DescribeMajorityLostData(const NodeCondition& condition) {
   const bool is_singular = condition.lost_data.size() == 1;
   return "no majority that knows the chain: " + FormatNodeList(condition.lost_data) +
@@ -129,8 +136,7 @@ std::string Describe(const NodeCondition& condition) {
     case Kind::kInstalling:
       return node +
              " lacks blocks that the other nodes have pruned: it fetches their checkpoint, and "
-             "then "
-             "restarts from it";
+             "then restarts from it";
     case Kind::kLostChain:
       return node + " was a member, but has lost the chain: it waits for a copy from another node";
     case Kind::kOtherEra:
@@ -159,10 +165,7 @@ std::string Describe(const NodeCondition& condition) {
     case Kind::kForming:
       return DescribeForming(condition);
     case Kind::kNoMajority:
-      return "no majority: only " + std::to_string(condition.connected) + " of " +
-             std::to_string(condition.voter_count) +
-             (condition.connected == 1 ? " nodes is" : " nodes are") + " reachable, and " +
-             std::to_string(QuorumOf(condition.voter_count)) + " are needed";
+      return DescribeNoMajority(condition);
     case Kind::kMajorityLostData:
       return DescribeMajorityLostData(condition);
     case Kind::kBallotsExhausted:

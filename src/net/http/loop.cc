@@ -32,7 +32,7 @@ constexpr int kEventsBetweenRounds = 64;
 void RunJob(const Loop::Job& job) {
   try {
     job();
-  } catch (const std::exception&) {  // Out of memory: drops this job, and the others continue.
+  } catch (const std::exception&) {  // There is no memory for this job; the others continue.
   }
 }
 
