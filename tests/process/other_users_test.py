@@ -13,7 +13,8 @@ import unittest
 import unittest.mock
 
 from harness.case import ProcessTest
-from harness.cluster import COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn
+from harness.cluster import (COMMAND_TIMEOUT, PATIENCE, PROGRAM, clean_environment, run_cairn,
+                             wait_until)
 from harness.tools import require, require_permitted
 
 ROOT, OWNER, OTHER, NOBODY = 0, 60001, 60002, 65534
@@ -82,10 +83,17 @@ class OtherUsers(ProcessTest):
         self.assertEqual(self.curl(user, cluster.etcd_port(1), "/v3/kv/range", "-d",
                                    '{"key": "aw=="}', host=host)[0], 200)
 
+    def trusting_file(self, cluster):
+        """Returns a cluster file whose clients connect to any user, so that the node decides."""
+        path = cluster.copy_of_file("trusting.toml")
+        path.write_text(cluster.file_text().replace("[cluster]", "[cluster]\ninsecure = true"))
+        return path
+
     def assert_refused(self, user, cluster, host="127.0.0.1"):
         for words in (["put", "k", "theirs"], ["get", "k"], ["fault", "wipe", "1"]):
-            done = self.cairn(user, cluster, *words)
+            done = self.cairn(user, cluster, *words, "--config", self.trusting_file(cluster))
             self.assertEqual((done.code, done.out), (7, b""), done)
+            self.assertIn("this cluster serves only", done.err)
             self.assert_names_the_ways_in(done.err)
         http, etcd = cluster.http_port(1), cluster.etcd_port(1)
         for request in ([http, "/"], [http, "/keys"], [http, "/put?key=k", "-d", "theirs"],
@@ -199,6 +207,39 @@ class OtherUsers(ProcessTest):
                 self.assertEqual(received.read(1), b"")
         cluster[1].says(f"no link to node 2: .* belongs to user {OTHER}")
 
+    def replace_by_a_node_of(self, user, cluster):
+        """Kills node 1, and starts a node of `user` that serves everybody at the same ports."""
+        cluster.kill(1)
+        cluster.config.write_text(self.trusting_file(cluster).read_text())
+        for path in cluster.directory.rglob("*"):
+            os.chown(path, user, user)
+        os.chown(cluster.directory, user, user)
+        cluster.wrap_of = lambda _node: as_user(user)
+        cluster.start(1)
+
+    def test_a_command_sends_nothing_to_another_user_at_the_port_of_a_node(self):
+        cluster = self.cluster_of(OWNER).form()
+        own_file = cluster.copy_of_file()
+        self.replace_by_a_node_of(OTHER, cluster)
+        done = self.cairn(OWNER, cluster, "put", "k", "secret", "--config", own_file)
+        self.assertEqual((done.code, "belongs to another user" in done.err), (7, True), done)
+        self.assert_names_the_ways_in(done.err)
+        self.assertEqual(cluster.cairn("get", "k").code, 3)
+
+    def test_a_client_that_reconnects_checks_the_owner_again(self):
+        cluster = self.cluster_of(OWNER).form()
+        command = [*as_user(OWNER), self.program, "client", "1", "--config", cluster.copy_of_file()]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd="/",
+                              stderr=subprocess.STDOUT, text=True,
+                              env=clean_environment(CAIRN_TIMEOUT=COMMAND_TIMEOUT)) as client:
+            print("put k mine", file=client.stdin, flush=True)
+            wait_until("the first put", lambda: cluster.cairn("get", "k").code == 0)
+            self.replace_by_a_node_of(OTHER, cluster)
+            self.assertEqual(cluster.get("k"), b"mine")
+            output = client.communicate("put k secret\n", PATIENCE)[0]
+        self.assertIn("belongs to another user", output)
+        self.assertEqual(cluster.get("k"), b"mine")
+
     def test_the_page_of_dev_serves_only_its_user_and_root(self):
         cluster = self.cluster_of(OWNER)
         done = self.cairn(OWNER, cluster, "dev", cluster.directory, "--background", "--json")
@@ -242,7 +283,7 @@ class OtherUsers(ProcessTest):
         cluster[1].start(prefix)
         cluster[1].says("the cluster key is")
         self.assert_served(OWNER, cluster)
-        done = self.cairn(OTHER, cluster, "get", "k")
+        done = self.cairn(OTHER, cluster, "get", "k", "--config", self.trusting_file(cluster))
         self.assertEqual((done.code, "user namespace" in done.err), (7, True), done)
 
     def assert_starts_only_if_insecure(self, prefix, reason):

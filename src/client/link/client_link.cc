@@ -50,6 +50,12 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
     answer.message = "the node at " + endpoint + " does not know this client's key " +
                      keys->own.public_key.ToBase64() +
                      "; it must be in a [[client]] table of the nodes' cluster file";
+  } else if (refusal == Refusal::kOtherUser) {
+    answer.code = Code::kDenied;
+    answer.message = "the port " + endpoint +
+                     " belongs to another user, or to an unknown one, so nothing was sent to it. "
+                     "To share a cluster, add keys with `cairn keys init`, or write "
+                     "insecure = true in [cluster] and restart the nodes";
   } else if (refusal == Refusal::kServerKey) {
     answer.code = Code::kIntegrity;
     answer.message = "the server at " + endpoint +
@@ -134,6 +140,7 @@ struct ClientLink::Impl {
   std::string dialed;                 // The host's address. While it is empty, there is no socket.
   std::uint16_t port = 0;
   std::optional<net::DialKeys> keys;
+  bool checks_owner = false;
   zmq::socket_t socket;
   int descriptor = -1;  // Of the socket.
   // Set while the calls in `closed` wait for the connection.
@@ -234,7 +241,8 @@ struct ClientLink::Impl {
   }
 
   void SendClosed() {
-    if (closed.empty() || dialed.empty()) {
+    if (closed.empty() || dialed.empty() ||
+        (checks_owner && !(watch && watch->IsOpenToLocalUser()))) {
       return;
     }
     bell.Invalidate();
@@ -328,7 +336,8 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
                                                      const Hash& cluster,
                                                      const std::string& cluster_name,
                                                      std::shared_ptr<ClientContext> context,
-                                                     const std::optional<net::DialKeys>& keys) {
+                                                     const std::optional<net::DialKeys>& keys,
+                                                     bool checks_owner) {
   if (context == nullptr) {
     Result<std::shared_ptr<ClientContext>> own = ClientContext::Open();
     if (!own.ok()) {
@@ -343,6 +352,7 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
   impl->lookup = impl->context->impl_->LookupOf(host);
   impl->port = port;
   impl->keys = keys;
+  impl->checks_owner = checks_owner;
   if (Status status = impl->FollowAddress(kLookupTime); !status.ok()) {
     return status;
   }

@@ -37,14 +37,15 @@ class ClientContext {
 
 class ClientLink {
  public:
-  /// Starts to look the host up and to connect to it in the background, and retries until it succeeds.
-  /// `cluster` is the hash of the genesis block; a node that has neither that nor the name answers with
-  /// an Answer that names both clusters. Without a context the link creates its own. `keys`: nothing if the links of the
-  /// cluster have none.
+  /// Starts to look the host up and to connect to it in the background, and retries until it
+  /// succeeds. `cluster` is the hash of the genesis block; a node that has neither that nor the
+  /// name answers with an Answer that names both clusters. Without a context the link creates its
+  /// own. Without `keys` the link is not encrypted. With `checks_owner`, it sends calls only to a
+  /// port of this process's user or of root.
   static Result<std::unique_ptr<ClientLink>> Open(
       const std::string& host, std::uint16_t port, const Hash& cluster,
       const std::string& cluster_name, std::shared_ptr<ClientContext> context = nullptr,
-      const std::optional<net::DialKeys>& keys = std::nullopt);
+      const std::optional<net::DialKeys>& keys = std::nullopt, bool checks_owner = false);
   ~ClientLink();
   ClientLink(const ClientLink&) = delete;
   ClientLink& operator=(const ClientLink&) = delete;

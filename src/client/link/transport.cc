@@ -1,5 +1,7 @@
 #include "client/link/transport.h"
 
+#include <unistd.h>
+
 #include <chrono>
 #include <mutex>
 #include <thread>
@@ -71,7 +73,7 @@ Environment RealEnvironment(const config::Cluster& cluster) {
   Environment environment;
   environment.connect =
       [name = cluster.name, hash = chain::MakeGenesis(config::ParametersOf(cluster))->hash,
-       own = cluster.own, context = std::shared_ptr<ClientContext>()](
+       own = cluster.own, insecure = cluster.insecure, context = std::shared_ptr<ClientContext>()](
           const config::NodeAddress& node) mutable -> Result<std::unique_ptr<Transport>> {
     if (context == nullptr) {
       Result<std::shared_ptr<ClientContext>> opened = ClientContext::Open();
@@ -83,8 +85,10 @@ Environment RealEnvironment(const config::Cluster& cluster) {
     const auto keys = own != nullptr && node.key
                           ? std::optional(net::DialKeys{own->link, *node.key})
                           : std::nullopt;
+    // Any user can listen at the port of a stopped node. Root is a client of every user's nodes.
+    const bool checks_owner = !keys && !insecure && ::geteuid() != 0;
     Result<std::unique_ptr<ClientLink>> link =
-        ClientLink::Open(node.host, node.client_port, hash, name, context, keys);
+        ClientLink::Open(node.host, node.client_port, hash, name, context, keys, checks_owner);
     if (!link.ok()) {
       return link.status();
     }

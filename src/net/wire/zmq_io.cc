@@ -13,6 +13,7 @@
 #include "base/system/clock.h"
 #include "base/system/file.h"
 #include "net/wire/endpoint.h"
+#include "net/wire/local_user.h"
 
 namespace cairn::net {
 namespace {
@@ -109,10 +110,10 @@ ConnectionWatch::ConnectionWatch(zmq::context_t& context, zmq::socket_t& socket)
                             ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
                             ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED)) {}
 
-void ConnectionWatch::Poll() {
-  const Micros now = system::MonotonicNow();
+void ConnectionWatch::ReadEvents() {
   zmq::message_t frame;
   while (TryReceive(events_, frame)) {
+    const Micros now = system::MonotonicNow();
     const auto [kind, value] = EventIn(frame).value_or(ConnectionEvent{});
     if (kind == ZMQ_EVENT_CONNECTED) {
       fd_ = static_cast<int>(value);
@@ -125,6 +126,7 @@ void ConnectionWatch::Poll() {
     } else if (kind == ZMQ_EVENT_DISCONNECTED || kind == ZMQ_EVENT_CLOSED) {
       fd_ = -1;
       is_open_ = false;
+      has_local_owner_ = false;
       progress_at_.reset();
     } else if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
       constexpr std::uint32_t kUnknownKey = 400;
@@ -133,13 +135,30 @@ void ConnectionWatch::Poll() {
       refusal_ = Refusal::kNoKeys;
     }
   }
+}
+
+void ConnectionWatch::Poll() {
+  ReadEvents();
   const TcpCounters counters = CountersOf(fd_);
   if (counters.received >= counted_.received + (is_open_ ? kProgressBytes : 1) ||
       counters.acknowledged >= counted_.acknowledged + kProgressBytes) {
     counted_ = counters;
-    progress_at_ = now;
+    progress_at_ = system::MonotonicNow();
     silent_ticks_ = 0;
   }
+}
+
+bool ConnectionWatch::IsOpenToLocalUser() {
+  const std::lock_guard lock(mutex_);
+  ReadEvents();
+  if (is_open_ && !has_local_owner_) {
+    const Status owner = CheckLocalUser(fd_);
+    has_local_owner_ = owner.ok();
+    if (owner.code() == Code::kDenied) {
+      refusal_ = Refusal::kOtherUser;
+    }
+  }
+  return has_local_owner_;
 }
 
 ConnectionWatch::Refusal ConnectionWatch::TakeRefusal() {

@@ -51,7 +51,11 @@ class ConnectionWatch {
     kOwnKey,     ///< The other side does not know this one's key, or wants one.
     kServerKey,  ///< The other side has another key than the expected one.
     kNoKeys,     ///< The other side has no keys, and this one has.
+    kOtherUser,  ///< IsOpenToLocalUser has found another owner, or can't identify the owner.
   };
+  /// Returns true if the connection is open, and this process's user or root owns its other end.
+  /// Call it before each send, because ZeroMQ reconnects by itself. Looks up each connection once.
+  [[nodiscard]] bool IsOpenToLocalUser();
   /// What has happened since the last call.
   [[nodiscard]] Refusal TakeRefusal();
   /// Returns when the handshake or a transfer last advanced, by the monotonic clock, or 0 if it has not.
@@ -62,6 +66,7 @@ class ConnectionWatch {
   void Tick();
 
  private:
+  void ReadEvents();
   void Poll();
 
   std::mutex mutex_;
@@ -69,6 +74,7 @@ class ConnectionWatch {
   Refusal refusal_ = Refusal::kNone;
   int fd_ = -1;  // ZeroMQ owns it.
   bool is_open_ = false;
+  bool has_local_owner_ = false;
   TcpCounters counted_;  // at the last progress or tick
   std::optional<Micros> progress_at_ = 0;
   int silent_ticks_ = 0;
