@@ -118,7 +118,7 @@ def receipts(proofs):
     proofs.save_receipt("del", "del", "empty")
     for name, count in (("del-range", 3), ("del-large-range", 70)):
         batch(cluster, "many/", count)
-        proofs.save("put-in-batch", "receipt", "--of", f"many/{count - 2:02}", "-o")
+        proofs.save(f"put-in-batch-of-{count}", "receipt", "--of", f"many/{count - 2:02}", "-o")
         proofs.save_receipt(name, "del", "many/", "--prefix")
     transaction = json.dumps({
         "compare": [{"key": "color", "value": "green"}],
@@ -395,7 +395,7 @@ def from_an_imported_cluster(cluster, folder, recorded, export):
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("name", help="the commit of the release, which names the archive")
+    parser.add_argument("name", help="the release, which names the archive")
     options = parser.parse_args()
     path = HERE / "proofs" / f"{options.name}.tar.xz"
     if path.exists():

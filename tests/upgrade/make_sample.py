@@ -2,7 +2,7 @@
 """Makes the sample of a release: a stopped cluster of three nodes, with its keys, a receipt, two
 backups, and what the release answers about its data. process.Upgrade asks today's binary the same.
 
-    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node | --cluster-version N] NAME
+    CAIRN_PROGRAM=PROGRAM tests/upgrade/make_sample.py [--one-node] NAME
 """
 
 import argparse
@@ -190,10 +190,9 @@ def files_of(root, paths):
             if path.is_file() and not LEFT_OUT.fullmatch(path.name)}
 
 
-def sample_of_cluster(cluster, version):
+def sample_of_cluster(cluster):
     """Returns the content of each file by its name."""
     root = cluster.directory
-    cluster.server_words = ("--cluster-version", version)
     ok(cluster, "keys", "init")
     table = ok(cluster, "keys", "new", "billing", "--out", root / "keys/billing.key").text
     with cluster.config.open("a") as file:
@@ -238,11 +237,9 @@ def pack(files, root, path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("name", help="of the archive: the commit, or the cluster version")
+    parser.add_argument("name", help="of the archive: the release, the commit or the cluster version")
     parser.add_argument("--one-node", action="store_true",
                         help="only the directory of a single node, with a few keys")
-    parser.add_argument("--cluster-version", default="5", metavar="N",
-                        help="the version of the cluster of three nodes (default: 5)")
     options = parser.parse_args()
     path = (HERE if options.one_node else HERE / "clusters") / f"{options.name}.tar.xz"
     if path.exists():
@@ -250,8 +247,7 @@ def main():
     cluster = Cluster(1 if options.one_node else 3, name="upgrade", host=ADDRESS)
     cluster.wrap_of = lambda node: RENAMED
     try:
-        files = (sample_of_node(cluster) if options.one_node
-                 else sample_of_cluster(cluster, options.cluster_version))
+        files = sample_of_node(cluster) if options.one_node else sample_of_cluster(cluster)
         pack(files, cluster.directory, path)
     finally:
         cluster.close()
