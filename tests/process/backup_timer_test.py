@@ -77,6 +77,7 @@ class BackupTimer(ProcessTest):
         return {name: folders.count(name) for name in folders}
 
     def restore(self):
+        self.follow("Make a backup", "cairn key ")
         printed = self.follow("Scheduled backups", "cairn restore").text
         self.cluster.kill()
         shutil.rmtree(self.cluster[1].data)
