@@ -75,10 +75,9 @@ struct Heartbeat {
   Slot checkpoint = 0;   ///< The pending checkpoint by the sender's state; 0: none.
   Hash digest = {};      ///< Of the sender's durable file of that checkpoint; zeros: it has none.
   bool taking = false;   ///< The sender still writes that file.
-  bool reserve =
-      false;        ///< Its disk is full, but the reserve has room (core/replica/disks.h).
-  Slot kept = 0;    ///< The size of the last head that the sender has durably kept; 0: none.
-  Micros wall = 0;  ///< The sender's time of day.
+  bool reserve = false;  ///< Its disk is full, but its reserve has room.
+  Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
+  Micros wall = 0;       ///< The sender's time of day.
   // The tests of links (core/replica/stuck_links.h).
   bool tests_links = false;       ///< False: an older release, which knows none of these fields.
   std::uint32_t stuck = 0;        ///< Bit i: large messages of node i do not reach the sender.
