@@ -29,6 +29,16 @@ code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step 
 assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
 os.execv(sys.argv[2], sys.argv[2:])
 """
+# Greets like an SSH server, and keeps each connection open. The arguments are a port and a user.
+BANNER_SERVER = """
+import os, socket, sys
+listener, connections = socket.create_server(("127.0.0.1", int(sys.argv[1]))), []
+os.setuid(int(sys.argv[2]))
+print("listening", flush=True)
+while True:
+    connections.append(listener.accept()[0])
+    connections[-1].sendall(b"SSH-2.0-OpenSSH_9.2\\r\\n")
+"""
 
 
 def as_user(user):
@@ -225,6 +235,17 @@ class OtherUsers(ProcessTest):
         self.assertEqual((done.code, "belongs to another user" in done.err), (7, True), done)
         self.assert_names_the_ways_in(done.err)
         self.assertEqual(cluster.cairn("get", "k").code, 3)
+
+    def test_a_command_refuses_another_users_server_that_speaks_another_protocol(self):
+        cluster = self.cluster_of(OWNER)
+        with subprocess.Popen([sys.executable, "-c", BANNER_SERVER, str(cluster.client_port(1)),
+                               str(OTHER)], stdout=subprocess.PIPE) as server:
+            try:
+                server.stdout.readline()
+                done = self.cairn(OWNER, cluster, "put", "k", "secret")
+            finally:
+                server.kill()
+        self.assertEqual((done.code, "belongs to another user" in done.err), (7, True), done)
 
     def test_a_client_that_reconnects_checks_the_owner_again(self):
         cluster = self.cluster_of(OWNER).form()

@@ -2,7 +2,7 @@
 // Observes the leader of an election, which is the first key of a queue (wait_in_queue.h). Outputs
 // that entry at the start, whenever its value is written, and whenever another key becomes first.
 // While nothing changes, it outputs an empty list about once a second. After its first read the op
-// retries while the cluster is unavailable, so it ends only if it is cancelled or denied.
+// retries while the cluster is unavailable, and after a compaction. Any other failure ends it.
 
 #include <cstdint>
 #include <optional>

@@ -52,10 +52,11 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
                      "; it must be in a [[client]] table of the nodes' cluster file";
   } else if (refusal == Refusal::kOtherUser) {
     answer.code = Code::kDenied;
-    answer.message = "the port " + endpoint +
-                     " belongs to another user, or to an unknown one, so nothing was sent to it. "
-                     "To share a cluster, add keys with `cairn keys init`, or write "
-                     "insecure = true in [cluster] and restart the nodes";
+    answer.message =
+        "the port " + endpoint +
+        " belongs to another user, or this process can't look up its owner, so nothing was sent. "
+        "Run this as the nodes' user, or see who listens there. To share a cluster, add keys with "
+        "`cairn keys init`, or write insecure = true in the files of the nodes and of the clients";
   } else if (refusal == Refusal::kServerKey) {
     answer.code = Code::kIntegrity;
     answer.message = "the server at " + endpoint +
@@ -240,9 +241,10 @@ struct ClientLink::Impl {
     waits_since.reset();
   }
 
+  bool IsTrusted() { return !checks_owner || (watch && watch->HasLocalOwner()); }
+
   void SendClosed() {
-    if (closed.empty() || dialed.empty() ||
-        (checks_owner && !(watch && watch->IsOpenToLocalUser()))) {
+    if (closed.empty() || dialed.empty() || !IsTrusted()) {
       return;
     }
     bell.Invalidate();
@@ -319,6 +321,10 @@ struct ClientLink::Impl {
     const bool found = net::TryReceive(socket, frame);
     bell.OnChecked(found);
     if (!found) {
+      return false;
+    }
+    if (!IsTrusted()) {
+      (void)Dial(dialed);  // Drops the connection with all its frames.
       return false;
     }
     if (!frame.more()) {

@@ -35,13 +35,14 @@ class ClientContext {
   std::unique_ptr<Impl> impl_;
 };
 
+/// Sends calls to one node, and receives its replies.
 class ClientLink {
  public:
   /// Starts to look the host up and to connect to it in the background, and retries until it
   /// succeeds. `cluster` is the hash of the genesis block; a node that has neither that nor the
   /// name answers with an Answer that names both clusters. Without a context the link creates its
-  /// own. Without `keys` the link is not encrypted. With `checks_owner`, it sends calls only to a
-  /// port of this process's user or of root.
+  /// own. Without `keys` the link is not encrypted. With `checks_owner`, it exchanges frames only
+  /// with a port of this process's user or of root.
   static Result<std::unique_ptr<ClientLink>> Open(
       const std::string& host, std::uint16_t port, const Hash& cluster,
       const std::string& cluster_name, std::shared_ptr<ClientContext> context = nullptr,
@@ -54,21 +55,22 @@ class ClientLink {
   /// if the call is larger than a message may be.
   Status Send(std::uint64_t id, const api::CallBody& body);
   Status Send(const api::ClientCall& call) { return Send(call.id, call.body); }
-  /// Later calls name the cluster by the hash of its block 1.
+  /// Makes later calls name the cluster by the hash of its block 1. Unlike the genesis block, that
+  /// block differs between two clusters that were formed from the same file.
   void MeantFor(const Hash& formed);
-  /// Sends the queued calls if the connection is up. Receive (once there is nothing to read),
+  /// Sends the queued calls if the connection is up and trusted. Receive (once there is nothing to read),
   /// WaitForAny and Connected do the same.
   void Flush();
   /// The number of queued calls. If the link is closed now, they were surely not sent.
   [[nodiscard]] std::size_t unsent() const;
   /// Returns the next reply and waits at most `timeout_ms` for it; nothing if none came. For a
   /// frame or reply that can't be accepted, such as one of another version, returns an Answer with id 0 that
-  /// says so. If the node and this client do not accept each other's keys, all queued calls are dropped,
+  /// says so. If the node and this client do not accept each other's keys or users, all queued calls are dropped,
   /// and each of them gets an Answer with the reason.
   std::optional<api::ClientReply> Receive(int timeout_ms);
   /// True if the last reply of Receive is the answer to a dropped call, which was surely not sent.
   [[nodiscard]] bool WasDropped() const;
-  /// True while a connection to a ZeroMQ peer is up and accepts calls. Does not wait.
+  /// True while a connection to a ZeroMQ peer is up. Does not wait.
   [[nodiscard]] bool Connected();
   /// As net::ConnectionWatch::ProgressAt.
   [[nodiscard]] std::optional<Micros> ProgressAt();

@@ -58,12 +58,15 @@ Status SockDiagFailure(int error) {
 /// all zeros. Returns kUnavailable if the socket is closed. Linux resolves IPv4-mapped addresses.
 Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_storage& target) {
   // One socket serves the whole process, so that lookups still work when descriptors run out.
-  static const int netlink = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  static const int open_error = errno;
+  static int netlink = -1;
   static const std::optional<uid_t> unmapped = ReadUnmappedUser();
   static std::mutex mutex;
+  const std::lock_guard lock(mutex);
   if (netlink < 0) {
-    return SockDiagFailure(open_error);
+    netlink = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  }
+  if (netlink < 0) {
+    return SockDiagFailure(errno);
   }
   struct {
     nlmsghdr header;
@@ -89,7 +92,6 @@ Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_stora
       nlmsgerr failure;
     };
   } reply{};
-  const std::lock_guard lock(mutex);
   // Linux queues its only reply before `send` returns. `recv` drops the trailing attributes.
   if (::send(netlink, &request, sizeof request, 0) < 0 ||
       ::recv(netlink, &reply, sizeof reply, MSG_DONTWAIT) < 0) {

@@ -117,6 +117,7 @@ void ConnectionWatch::ReadEvents() {
     const auto [kind, value] = EventIn(frame).value_or(ConnectionEvent{});
     if (kind == ZMQ_EVENT_CONNECTED) {
       fd_ = static_cast<int>(value);
+      has_local_owner_ = false;
       counted_ = {};
       progress_at_ = CountersOf(fd_).round_trip > kDistantRoundTrip ? now : 0;
     } else if (kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
@@ -126,7 +127,6 @@ void ConnectionWatch::ReadEvents() {
     } else if (kind == ZMQ_EVENT_DISCONNECTED || kind == ZMQ_EVENT_CLOSED) {
       fd_ = -1;
       is_open_ = false;
-      has_local_owner_ = false;
       progress_at_.reset();
     } else if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
       constexpr std::uint32_t kUnknownKey = 400;
@@ -148,10 +148,10 @@ void ConnectionWatch::Poll() {
   }
 }
 
-bool ConnectionWatch::IsOpenToLocalUser() {
+bool ConnectionWatch::HasLocalOwner() {
   const std::lock_guard lock(mutex_);
   ReadEvents();
-  if (is_open_ && !has_local_owner_) {
+  if (fd_ >= 0 && !has_local_owner_) {
     const Status owner = CheckLocalUser(fd_);
     has_local_owner_ = owner.ok();
     if (owner.code() == Code::kDenied) {

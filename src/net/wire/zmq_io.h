@@ -1,6 +1,6 @@
 #pragma once
-// ZeroMQ without exceptions and without blocking: functions that create cppzmq's sockets with the
-// options that cairn uses, and sends and receives that return false if they did nothing.
+// Helpers for cppzmq's sockets: their creation with cairn's options, a watch on their connections,
+// and sends and receives that never block or throw, and return false if they did nothing.
 
 #include <cstdint>
 #include <mutex>
@@ -43,7 +43,7 @@ struct SocketBounds {
 class ConnectionWatch {
  public:
   /// Watches a socket that has not connected yet. Stop the socket's monitor before you destroy the
-  /// watch: an event without a receiver blocks ZeroMQ's thread.
+  /// watch: an event without a receiver blocks ZeroMQ's thread. Throws zmq::error_t.
   ConnectionWatch(zmq::context_t& context, zmq::socket_t& socket);
 
   enum class Refusal : std::uint8_t {
@@ -51,12 +51,12 @@ class ConnectionWatch {
     kOwnKey,     ///< The other side does not know this one's key, or wants one.
     kServerKey,  ///< The other side has another key than the expected one.
     kNoKeys,     ///< The other side has no keys, and this one has.
-    kOtherUser,  ///< IsOpenToLocalUser has found another owner, or can't identify the owner.
+    kOtherUser,  ///< HasLocalOwner has found another owner, or can't identify the owner.
   };
-  /// Returns true if the connection is open, and this process's user or root owns its other end.
-  /// Call it before each send, because ZeroMQ reconnects by itself. Looks up each connection once.
-  [[nodiscard]] bool IsOpenToLocalUser();
-  /// What has happened since the last call.
+  /// Returns true if this process's user or root owns the other end of the newest connection. Call
+  /// it for each frame, because ZeroMQ reconnects by itself. A true result needs no second look-up.
+  [[nodiscard]] bool HasLocalOwner();
+  /// Returns and forgets the latest refusal. A successful handshake also erases it.
   [[nodiscard]] Refusal TakeRefusal();
   /// Returns when the handshake or a transfer last advanced, by the monotonic clock, or 0 if it has not.
   /// Pings do not count. Returns nothing while the connection is refused or lost.

@@ -13,7 +13,7 @@ namespace cairn::node {
 class ClockMonitor {
  public:
   /// Returns a warning to log, at most once in ten minutes. `ahead` is the newest block's time
-  /// minus this node's clock, and `skew` is this clock minus a quorum's. `now` is monotonic.
+  /// minus this node's clock, or 0, and `skew` is this clock minus a quorum's. `now` is monotonic.
   std::optional<std::string> Poll(Micros ahead, std::int64_t skew, Micros now);
   /// Returns the current warning for as long as the problem lasts.
   [[nodiscard]] const std::optional<std::string>& warning() const { return warning_; }
