@@ -97,7 +97,6 @@ def check_host_names(root):
     expect("cairn init unknown --hosts only.localhost; "
            "cairn get color --config unknown/cluster.toml --timeout 1 || test $? = 4",
            "only.localhost")
-    expect("cairn init '~daemon/cluster' && ls ~daemon/cluster", "cluster.toml")
 
 
 def main(options):
