@@ -1,11 +1,12 @@
 // A preloaded library that gives all states the same digest (src/core/kv/digests.h). With it, only a
 // checkpoint or a proof finds a wrong state. See process/wrong_digest_test.py.
 
-#include <xxhash.h>
-
 #include <cstddef>
+#include <cstdint>
 
-// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
-XXH64_hash_t XXH64(const void* /*input*/, std::size_t /*length*/, XXH64_hash_t /*seed*/) {
+// Replaces XXH64 by its symbol, because the attributes in xxhash.h differ between releases.
+std::uint64_t SameDigest(const void* input, std::size_t length, std::uint64_t seed) asm("XXH64");
+
+std::uint64_t SameDigest(const void* /*input*/, std::size_t /*length*/, std::uint64_t /*seed*/) {
   return 1;
 }

@@ -237,7 +237,7 @@ def pack(files, root, path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("name", help="of the archive: the release, the commit or the cluster version")
+    parser.add_argument("name", help="of the archive: the release, or the cluster version")
     parser.add_argument("--one-node", action="store_true",
                         help="only the directory of a single node, with a few keys")
     options = parser.parse_args()

@@ -1,5 +1,4 @@
 // Calls a node through `cairn dev` (cli/dev/dev_relay.h), which relays HTTP/1.0 in both directions.
-/* global TextDecoderStream */
 
 const HEAD_END = '\r\n\r\n';
 
