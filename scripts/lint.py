@@ -63,9 +63,11 @@ def check(root: Path, exempt: set[str]) -> list[str]:
             if language == "python" and not name.startswith("tests/"):
                 arguments[MYPY].add(f"./{name}")
     if not Path(GOPATH, "src/go.etcd.io/etcd/clientv3").is_dir():
-        print("lint: NO GO FILE CHECKED: they import Debian 12's golang-etcd-server-dev")
-        arguments.pop(("go", "vet"), None)
-    runs = [((*tool, *sorted(paths)), "") for tool, paths in arguments.items()]
+        unchecked = {f"./{Path(name).parent}" for name in names
+                     if name.endswith(".go") and b'"go.etcd.io/' in (root / name).read_bytes()}
+        print("lint: NOT CHECKED without Debian 12's golang-etcd-server-dev:", *sorted(unchecked))
+        arguments["go", "vet"] -= unchecked
+    runs = [((*tool, *sorted(paths)), "") for tool, paths in arguments.items() if paths]
     if PAGE in names:
         runs.append(((*LINTERS["node"], "--stdin", f"--stdin-filename={PAGE}"),
                      script_of(root / PAGE)))
