@@ -119,7 +119,10 @@ class Root:
 
     def script(self, *words):
         """Runs a script of the clone, and shows what it says but for the compiler's progress."""
-        with subprocess.Popen(self.command(*words), env=ENVIRONMENT, stdin=subprocess.DEVNULL,
+        # Linux denies user namespaces to a process in a chroot, and some tests need them.
+        enter = ["unshare", "--mount", "sh", "-ec",
+                 'cd "$0"; mount --move . /; exec chroot . env --chdir=/cairn "$@"', self.path]
+        with subprocess.Popen([*enter, *words], env=ENVIRONMENT, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace") as process:
             for line in process.stdout:
