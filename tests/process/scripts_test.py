@@ -60,6 +60,7 @@ class ReleaseScript(_InAFolder):
             self.write(name, "")
         script = (ROOT / "scripts/release.sh").read_text()
         script = script.replace("alone_seconds=600", "alone_seconds=1").replace(' 10000"', ' 100"')
+        script = script.replace("nice -n 19", "nice -n 1")  # A busy machine starves the lowest.
         stubs = {file.relative_to(ROOT): STUB for file in ROOT.glob("scripts/*.sh")}
         for name, text in {**stubs, "scripts/release.sh": script,
                            "build/cairn-sim": SIMULATOR}.items():
@@ -85,7 +86,8 @@ class ReleaseScript(_InAFolder):
         self.assertIn("\nacceptance upgrade\n", default)
         self.assertIn(f"\n{100 * len(self.seeds)} seeds passed", self.output)
         self.assertLess(len(self.seeds), 500, "the time limit must end the seeds")
-        self.assertEqual({line.split()[1] for line in self.lines("batches")}, {"19"})
+        self.assertEqual({int(line.split()[1]) for line in self.lines("batches")},
+                         {min(os.nice(0) + 1, 19)})
         self.assertEqual(self.commands_run_by("--status"), [])
         others = self.commands_run_by("--all")
         self.assertLessEqual({"acceptance arm64", "crash_loop 200",
