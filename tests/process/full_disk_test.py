@@ -45,6 +45,8 @@ class WaitsOnAFullDisk(ProcessTest):
         self.small_disk(cluster.enlist(2).data)
         cluster.start(2)
         self.assert_asks_for_space(cluster.cairn("member", "add", "2"), 5, node_id=2)
+        # Node 2 may have stored the first blocks in its reserve, so give it one that it lacks.
+        cluster.put("key", "value")
         self.assert_asks_for_space(cluster.cairn("wait", "--caught-up", "2"), 3, node_id=2)
 
 
