@@ -244,6 +244,25 @@ class ServerTerminal(ProcessTest):
         terminal.type("Queue\r")
         terminal.sees(r"0 waiting")
 
+    def test_a_node_that_is_suspended_while_it_reads_keys_serves_in_the_background(self):
+        cluster = self.make_cluster(1)
+        job = f"setpriv --pdeathsig KILL {SERVER}"
+        go_on = cluster.directory / "go-on"
+        rounds = 30
+        detach = f"bg; echo detached; until rm {go_on} 2>/dev/null; do sleep 0.02; done; fg; "
+        terminal = Terminal(cluster, 1, ["bash", "-c", f"set -m; {job}; {detach * rounds}"])
+        self.addCleanup(terminal.close)
+        terminal.sees(r"(?s)(?=.*server 1> )(?=.*node 1 leads)")
+        for _ in range(rounds):
+            # The console changes the terminal's mode for each line, so Ctrl-Z can precede a change.
+            terminal.type("\r" * 500)
+            terminal.sees(r"(?s)(server 1> .*){3}")
+            terminal.type("\x1a")
+            terminal.sees(r"detached")
+            cluster.put("k", "served still")
+            go_on.touch()
+            terminal.sees(r"server 1> ")
+
     def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
         for ending in ("kill %1; wait", "fg"):
             cluster = self.make_cluster(1)

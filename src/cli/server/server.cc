@@ -68,7 +68,7 @@ class Signals {
       sigaddset(&set, number);
     }
     pthread_sigmask(SIG_BLOCK, &set, nullptr);
-    terminal::BlockRedrawSignals();
+    terminal::BlockTerminalSignals();
     std::signal(SIGPIPE, SIG_IGN);
     fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
   }

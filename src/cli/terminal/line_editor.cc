@@ -67,7 +67,7 @@ sigset_t RedrawSignals() {
   return set;
 }
 
-/// Returns true if another job has the terminal. A read or a mode change would stop this process.
+/// Returns true if another job has the terminal, whose keys and mode then belong to that job.
 bool IsInBackground() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   return foreground > 0 && foreground != ::getpgrp();
@@ -93,6 +93,32 @@ ssize_t ReadInForeground(std::string* buffer) {
   }
 }
 
+/// Restores the terminal, and then lets the signal stop or end the process. Async-signal-safe.
+void RestoreTerminalAndRaise(int number) {
+  const int saved_errno = errno;
+  RestoreTerminal();
+  struct sigaction handler{};
+  const struct sigaction default_action{};
+  ::sigaction(number, &default_action, &handler);
+  ::raise(number);  // Returns when a stopped process continues.
+  ::sigaction(number, &handler, nullptr);
+  errno = saved_errno;
+}
+
+/// Replaces libedit's EL_SIGNAL, whose handlers crash if they run in another thread as a line ends.
+/// Signals that the process ignores or handles stay as they are.
+void RestoreTerminalOnSignals() {
+  struct sigaction action{};
+  action.sa_handler = RestoreTerminalAndRaise;
+  action.sa_flags = SA_NODEFER | SA_RESTART;
+  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP}) {
+    struct sigaction before{};
+    if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
+      ::sigaction(number, &action, nullptr);
+    }
+  }
+}
+
 }  // namespace
 
 void RestoreTerminal() {
@@ -101,8 +127,10 @@ void RestoreTerminal() {
   }
 }
 
-void BlockRedrawSignals() {
-  const sigset_t set = RedrawSignals();
+void BlockTerminalSignals() {
+  sigset_t set = RedrawSignals();
+  sigaddset(&set, SIGTTIN);
+  sigaddset(&set, SIGTTOU);
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
@@ -192,9 +220,12 @@ struct LineEditor::Impl {
       impl->WaitForKey();
       char byte = 0;
       const ssize_t bytes_read = ::read(STDIN_FILENO, &byte, 1);
+      // EIO on a terminal that is still ours means that the job has just lost the foreground.
+      if (bytes_read < 0 && (errno == EINTR || (errno == EIO && ::tcgetpgrp(STDIN_FILENO) > 0))) {
+        continue;
+      }
       if (bytes_read <= 0) {
-        return bytes_read < 0 && errno == EINTR ? GetCharacter(edit, character)
-                                                : static_cast<int>(bytes_read);
+        return static_cast<int>(bytes_read);
       }
       const std::size_t used = std::mbrtowc(character, &byte, 1, &state);
       if (used == static_cast<std::size_t>(-2)) {
@@ -211,7 +242,7 @@ struct LineEditor::Impl {
   void WaitForKey() {
     std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
     while (items[0].revents == 0 || IsInBackground()) {
-      // In the background, the keys belong to the shell, and reading one would stop this process.
+      // In the background, the keys belong to the shell.
       // No signal announces that a running job has returned to the foreground, so poll for it.
       const bool in_background = IsInBackground();
       items[0].fd = in_background ? -1 : STDIN_FILENO;
@@ -273,8 +304,7 @@ struct LineEditor::Impl {
     el_set(edit, EL_PROMPT, &Impl::Prompt);
     el_set(edit, EL_EDITOR, "emacs");
     el_set(edit, EL_GETCFN, &Impl::GetCharacter);
-    // On a signal, libedit first restores the terminal.
-    el_set(edit, EL_SIGNAL, 1);
+    RestoreTerminalOnSignals();
     const sigset_t set = RedrawSignals();
     redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
@@ -344,7 +374,7 @@ LineEditor::LineEditor(std::string prompt, std::vector<std::string> commands)
   impl_->is_terminal = isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
   if (impl_->is_terminal) {
     UseUtf8();
-    BlockRedrawSignals();
+    BlockTerminalSignals();
   }
 }
 

@@ -17,10 +17,12 @@ namespace cairn::terminal {
 /// while another thread may be editing a line. Does nothing in a background job.
 void RestoreTerminal();
 
-/// Blocks SIGWINCH and SIGCONT in this thread and in the threads that it starts. libedit's handlers
-/// for them crash in a multithreaded process, so the editor reads them from a signalfd. Call this
-/// before starting any thread that precedes the editor.
-void BlockRedrawSignals();
+/// Blocks these signals in this thread and in the threads that it starts. Call this before starting
+/// any thread that precedes the editor.
+/// - SIGWINCH and SIGCONT: the editor reads them from a signalfd, and redraws the line.
+/// - SIGTTIN and SIGTTOU: Ctrl-Z and `bg` can come between the editor's check for the foreground
+///   and its read or mode change. These signals would then stop the whole process again.
+void BlockTerminalSignals();
 
 class LineEditor {
  public:
