@@ -326,6 +326,19 @@ class ServerTerminal(ProcessTest):
         terminal.type("\x03")  # Ctrl-C
         self.assertEqual(terminal.sees(r"(\S*icanon) iexten (\S*echo) ").groups(), ("icanon", "echo"))
 
+    def test_a_client_that_a_key_suspends_or_ends_restores_the_mode_of_the_terminal(self):
+        cluster = self.make_cluster(1).form()
+        job = f"setpriv --pdeathsig KILL {shlex.quote(PROGRAM)} client 1"
+        script = f"set -m; trap : INT; {job}; {'stty -a; read word; fg; ' * 3}"
+        terminal = Terminal(cluster, 1, ["dash", "-c", script])
+        self.addCleanup(terminal.close)
+        for key in "\x1a\x1a\x03":  # Ctrl-Z twice, then Ctrl-C
+            terminal.sees(r"client 1> ")
+            terminal.type(key)
+            mode = terminal.sees(r"(\S*icanon) iexten (\S*echo) ")
+            self.assertEqual(mode.groups(), ("icanon", "echo"))
+            terminal.type("\n")
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)
