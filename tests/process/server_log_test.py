@@ -249,18 +249,21 @@ class ServerTerminal(ProcessTest):
         job = f"setpriv --pdeathsig KILL {SERVER}"
         go_on = cluster.directory / "go-on"
         rounds = 30
-        detach = f"bg; echo detached; until rm {go_on} 2>/dev/null; do sleep 0.02; done; fg; "
-        terminal = Terminal(cluster, 1, ["bash", "-c", f"set -m; {job}; {detach * rounds}"])
+        detach = (f"bg; echo detached; until rm {go_on} 2>/dev/null; do sleep 0.02; done;"
+                  " stty -a; read word; fg; ")
+        terminal = Terminal(cluster, 1, ["dash", "-c", f"set -m; {job}; {detach * rounds}"])
         self.addCleanup(terminal.close)
-        terminal.sees(r"(?s)(?=.*server 1> )(?=.*node 1 leads)")
+        terminal.sees(r"(?s)node 1 leads.*server 1> ")
         for _ in range(rounds):
-            # The console changes the terminal's mode for each line, so Ctrl-Z can precede a change.
+            # Ctrl-Z can arrive between the check for the foreground and a line's change of mode.
             terminal.type("\r" * 500)
             terminal.sees(r"(?s)(server 1> .*){3}")
             terminal.type("\x1a")
             terminal.sees(r"detached")
             cluster.put("k", "served still")
             go_on.touch()
+            self.assertEqual(terminal.sees(r"(-?icanon) ")[1], "icanon")
+            terminal.type("\n")
             terminal.sees(r"server 1> ")
 
     def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
@@ -338,6 +341,17 @@ class ServerTerminal(ProcessTest):
             mode = terminal.sees(r"(\S*icanon) iexten (\S*echo) ")
             self.assertEqual(mode.groups(), ("icanon", "echo"))
             terminal.type("\n")
+
+    def test_control_z_without_a_shell_leaves_the_line_editable(self):
+        terminal = Terminal(self.make_cluster(1), 1)
+        self.addCleanup(terminal.close)
+        terminal.sees(r"(?s)node 1 leads.*server 1> ")
+        terminal.type("printQ")
+        terminal.sees(r"printQ")
+        terminal.type("\x1a")
+        terminal.sees(r"server 1> printQ")
+        terminal.type("\t")
+        terminal.sees(r"ueue")
 
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)

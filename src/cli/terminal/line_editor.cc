@@ -3,6 +3,7 @@
 #include <histedit.h>
 #include <langinfo.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
 #include <termios.h>
@@ -19,6 +20,7 @@
 #include <cwchar>
 #include <mutex>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "base/system/file.h"
@@ -35,6 +37,10 @@ constexpr std::size_t kReadChunkBytes = std::size_t{64} << 10;
 // The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
 termios original_mode{};
 std::atomic<bool> has_original_mode = false;
+// Held by the thread that draws on the terminal or changes its mode. The thread that edits a line
+// holds it, except while it waits for a key.
+std::mutex terminal_mutex;
+sem_t suspend_requests;  // Posted by the handler of SIGTSTP.
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
 void UseUtf8() {
@@ -93,30 +99,45 @@ ssize_t ReadInForeground(std::string* buffer) {
   }
 }
 
-/// Restores the terminal, and then lets the signal stop or end the process. Async-signal-safe.
-void RestoreTerminalAndRaise(int number) {
-  const int saved_errno = errno;
-  RestoreTerminal();
-  struct sigaction handler{};
-  const struct sigaction default_action{};
-  ::sigaction(number, &default_action, &handler);
-  ::raise(number);  // Returns when a stopped process continues.
-  ::sigaction(number, &handler, nullptr);
-  errno = saved_errno;
+/// Sets a handler, unless the process ignores or already handles the signal.
+void HandleIfDefault(int number, void (*handler)(int)) {
+  struct sigaction before{};
+  if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
+    std::signal(number, handler);
+  }
 }
 
-/// Replaces libedit's EL_SIGNAL, whose handlers crash if they run in another thread as a line ends.
-/// Signals that the process ignores or handles stay as they are.
-void RestoreTerminalOnSignals() {
-  struct sigaction action{};
-  action.sa_handler = RestoreTerminalAndRaise;
-  action.sa_flags = SA_NODEFER | SA_RESTART;
-  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP}) {
-    struct sigaction before{};
-    if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
-      ::sigaction(number, &action, nullptr);
+/// Stops the process after each SIGTSTP, at a time when no other thread uses the terminal. After
+/// `bg`, a thread that was about to change the terminal's mode would stop the process again.
+[[noreturn]] void SuspendOnRequest() {
+  for (;;) {
+    if (::sem_wait(&suspend_requests) != 0) {
+      continue;
     }
+    const std::lock_guard<std::mutex> lock(terminal_mutex);
+    RestoreTerminal();
+    const auto handler = std::signal(SIGTSTP, SIG_DFL);
+    std::raise(SIGTSTP);
+    while (::sem_trywait(&suspend_requests) == 0) {
+    }
+    std::signal(SIGTSTP, handler);
+    ::kill(::getpid(), SIGCONT);  // Redraw even if the kernel ignored the stop, as without a shell.
   }
+}
+
+/// Makes signals restore the terminal before they stop or end the process. libedit's handlers
+/// (EL_SIGNAL) can't do this: they crash if they run in another thread while el_gets returns.
+void RestoreTerminalOnSignals() {
+  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM}) {
+    HandleIfDefault(number, [](int received) {
+      RestoreTerminal();
+      std::signal(received, SIG_DFL);
+      std::raise(received);
+    });
+  }
+  ::sem_init(&suspend_requests, 0, 0);
+  std::thread(SuspendOnRequest).detach();
+  HandleIfDefault(SIGTSTP, [](int) { ::sem_post(&suspend_requests); });
 }
 
 }  // namespace
@@ -130,7 +151,6 @@ void RestoreTerminal() {
 void BlockTerminalSignals() {
   sigset_t set = RedrawSignals();
   sigaddset(&set, SIGTTIN);
-  sigaddset(&set, SIGTTOU);
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
@@ -166,9 +186,6 @@ struct LineEditor::Impl {
   // From a pipe.
   text::LineReader reader;
   std::size_t number = 0;
-  // Held by the thread that draws on the terminal. The thread that edits a line holds it, except
-  // while it waits for a key.
-  std::mutex draw_mutex;
   bool is_waiting_for_key = false;
   bool continued = false;  // SIGCONT has arrived since the last redraw.
   Status error;
@@ -217,13 +234,8 @@ struct LineEditor::Impl {
     Impl* impl = FromEditLine(edit);
     std::mbstate_t state{};
     for (;;) {
-      impl->WaitForKey();
       char byte = 0;
-      const ssize_t bytes_read = ::read(STDIN_FILENO, &byte, 1);
-      // EIO on a terminal that is still ours means that the job has just lost the foreground.
-      if (bytes_read < 0 && (errno == EINTR || (errno == EIO && ::tcgetpgrp(STDIN_FILENO) > 0))) {
-        continue;
-      }
+      const ssize_t bytes_read = impl->ReadByte(&byte);
       if (bytes_read <= 0) {
         return static_cast<int>(bytes_read);
       }
@@ -238,21 +250,32 @@ struct LineEditor::Impl {
     }
   }
 
-  /// Requires: this thread holds `draw_mutex`. Releases it while waiting, so that others may draw.
-  void WaitForKey() {
+  /// Reads one byte like read(2), and returns only in the foreground. Requires: this thread holds
+  /// `terminal_mutex`. Releases it while waiting, so that others may draw.
+  ssize_t ReadByte(char* byte) {
     std::array<pollfd, 2> items = {{{STDIN_FILENO, POLLIN, 0}, {redraw_signals.get(), POLLIN, 0}}};
-    while (items[0].revents == 0 || IsInBackground()) {
-      // In the background, the keys belong to the shell.
-      // No signal announces that a running job has returned to the foreground, so poll for it.
-      const bool in_background = IsInBackground();
-      items[0].fd = in_background ? -1 : STDIN_FILENO;
+    std::optional<ssize_t> result;
+    while (!result || IsInBackground()) {
+      // In the background, the keys belong to the shell. No signal announces that a running job has
+      // returned to the foreground, so poll for it.
+      const bool wants_key = !result && !IsInBackground();
+      items[0].fd = wants_key ? STDIN_FILENO : -1;
       is_waiting_for_key = true;
-      draw_mutex.unlock();
-      ::poll(items.data(), items.size(), in_background ? kForegroundCheckMillis : -1);
-      draw_mutex.lock();
+      terminal_mutex.unlock();
+      if (::poll(items.data(), items.size(), wants_key ? -1 : kForegroundCheckMillis) > 0 &&
+          items[0].revents != 0) {
+        const ssize_t bytes_read = ::read(STDIN_FILENO, byte, 1);
+        // Unless the terminal has hung up, EIO means that this job has moved to the background.
+        if (bytes_read >= 0 ||
+            (errno != EINTR && (errno != EIO || ::tcgetpgrp(STDIN_FILENO) <= 0))) {
+          result = bytes_read;
+        }
+      }
+      terminal_mutex.lock();
       is_waiting_for_key = false;
       RedrawAfterSignals();
     }
+    return *result;
   }
 
   void RedrawAfterSignals() {
@@ -304,7 +327,6 @@ struct LineEditor::Impl {
     el_set(edit, EL_PROMPT, &Impl::Prompt);
     el_set(edit, EL_EDITOR, "emacs");
     el_set(edit, EL_GETCFN, &Impl::GetCharacter);
-    RestoreTerminalOnSignals();
     const sigset_t set = RedrawSignals();
     redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
@@ -318,10 +340,12 @@ struct LineEditor::Impl {
 
   std::optional<std::string> NextFromTerminal() {
     // libedit changes the terminal's mode when it opens and before each line.
+    std::unique_lock<std::mutex> lock(terminal_mutex);
     while (IsInBackground()) {
+      lock.unlock();
       ::poll(nullptr, 0, kForegroundCheckMillis);
+      lock.lock();
     }
-    const std::lock_guard<std::mutex> lock(draw_mutex);
     if (edit == nullptr) {
       Open();
     }
@@ -330,10 +354,7 @@ struct LineEditor::Impl {
       return std::nullopt;
     }
     int length = 0;
-    const char* line = nullptr;
-    do {
-      line = el_gets(edit, &length);
-    } while (line == nullptr && length < 0 && errno == EINTR);
+    const char* line = el_gets(edit, &length);
     if (line == nullptr || length <= 0) {
       return std::nullopt;
     }
@@ -375,6 +396,8 @@ LineEditor::LineEditor(std::string prompt, std::vector<std::string> commands)
   if (impl_->is_terminal) {
     UseUtf8();
     BlockTerminalSignals();
+    static std::once_flag once;
+    std::call_once(once, RestoreTerminalOnSignals);
   }
 }
 
@@ -390,7 +413,7 @@ std::optional<std::string> LineEditor::Next() {
 }
 
 void LineEditor::PrintAbovePrompt(const std::function<void()>& write) {
-  const std::lock_guard<std::mutex> lock(impl_->draw_mutex);
+  const std::lock_guard<std::mutex> lock(terminal_mutex);
   if (!impl_->is_waiting_for_key || IsInBackground()) {
     write();
     return;

@@ -20,8 +20,7 @@ void RestoreTerminal();
 /// Blocks these signals in this thread and in the threads that it starts. Call this before starting
 /// any thread that precedes the editor.
 /// - SIGWINCH and SIGCONT: the editor reads them from a signalfd, and redraws the line.
-/// - SIGTTIN and SIGTTOU: Ctrl-Z and `bg` can come between the editor's check for the foreground
-///   and its read or mode change. These signals would then stop the whole process again.
+/// - SIGTTIN: a read that Ctrl-Z and `bg` have interrupted then fails, and the process runs on.
 void BlockTerminalSignals();
 
 class LineEditor {
