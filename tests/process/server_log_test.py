@@ -266,6 +266,19 @@ class ServerTerminal(ProcessTest):
             terminal.type("\n")
             terminal.sees(r"server 1> ")
 
+    def test_a_console_that_is_suspended_while_it_reads_keys_prompts_again_after_fg(self):
+        job = f"setpriv --pdeathsig KILL {SERVER}"
+        rounds = 200
+        script = f"set -m; {job}; {'echo suspended; fg; ' * rounds}"
+        terminal = Terminal(self.make_cluster(1), 1, ["dash", "-c", script])
+        self.addCleanup(terminal.close)
+        terminal.sees(r"(?s)node 1 leads.*server 1> ")
+        for _ in range(rounds):
+            terminal.type("\r" * 500)
+            terminal.sees(r"(?s)(server 1> .*){3}")
+            terminal.type("\x1a")  # Ctrl-Z discards the keys that the console is about to read.
+            terminal.sees(r"(?s)suspended.*server 1> ")
+
     def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
         for ending in ("kill %1; wait", "fg"):
             cluster = self.make_cluster(1)

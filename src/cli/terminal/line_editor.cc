@@ -37,10 +37,11 @@ constexpr std::size_t kReadChunkBytes = std::size_t{64} << 10;
 // The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
 termios original_mode{};
 std::atomic<bool> has_original_mode = false;
-// Held by the thread that draws on the terminal or changes its mode. The thread that edits a line
-// holds it, except while it waits for a key.
+// Held while an editor draws on the terminal or changes its mode; RestoreTerminal doesn't need it.
+// The thread that edits a line holds it, except while it waits for a key.
 std::mutex terminal_mutex;
-sem_t suspend_requests;  // Posted by the handler of SIGTSTP.
+std::function<void()> redraw_after_stop;  // Set by the open editor. Guarded by `terminal_mutex`.
+sem_t suspend_requests;                   // Posted by the handler of SIGTSTP.
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
 void UseUtf8() {
@@ -107,8 +108,8 @@ void HandleIfDefault(int number, void (*handler)(int)) {
   }
 }
 
-/// Stops the process after each SIGTSTP, at a time when no other thread uses the terminal. After
-/// `bg`, a thread that was about to change the terminal's mode would stop the process again.
+/// Stops the process after each SIGTSTP, at a time when no other thread uses the terminal.
+/// Otherwise a thread could change the mode after `bg`, and SIGTTOU would stop the process again.
 [[noreturn]] void SuspendOnRequest() {
   for (;;) {
     if (::sem_wait(&suspend_requests) != 0) {
@@ -118,10 +119,15 @@ void HandleIfDefault(int number, void (*handler)(int)) {
     RestoreTerminal();
     const auto handler = std::signal(SIGTSTP, SIG_DFL);
     std::raise(SIGTSTP);
-    while (::sem_trywait(&suspend_requests) == 0) {
+    while (::sem_trywait(&suspend_requests) == 0) {  // Discard requests from before the stop.
     }
     std::signal(SIGTSTP, handler);
-    ::kill(::getpid(), SIGCONT);  // Redraw even if the kernel ignored the stop, as without a shell.
+    // Request a redraw, because the kernel discards SIGTSTP if there is no job-control shell.
+    ::kill(::getpid(), SIGCONT);
+    // The editor's own thread may be blocked in a read, if Ctrl-Z has discarded the pending keys.
+    if (redraw_after_stop) {
+      redraw_after_stop();
+    }
   }
 }
 
@@ -137,7 +143,12 @@ void RestoreTerminalOnSignals() {
   }
   ::sem_init(&suspend_requests, 0, 0);
   std::thread(SuspendOnRequest).detach();
-  HandleIfDefault(SIGTSTP, [](int) { ::sem_post(&suspend_requests); });
+  HandleIfDefault(SIGTSTP, [](int) {
+    const int saved_errno = errno;
+    RestoreTerminal();  // At once: the shell takes the terminal when a wrapper script has stopped.
+    ::sem_post(&suspend_requests);
+    errno = saved_errno;
+  });
 }
 
 }  // namespace
@@ -195,6 +206,8 @@ struct LineEditor::Impl {
       history_end(line_history);
     }
     if (edit != nullptr) {
+      const std::lock_guard<std::mutex> lock(terminal_mutex);
+      redraw_after_stop = nullptr;
       el_end(edit);
     }
   }
@@ -329,6 +342,11 @@ struct LineEditor::Impl {
     el_set(edit, EL_GETCFN, &Impl::GetCharacter);
     const sigset_t set = RedrawSignals();
     redraw_signals = system::FileDescriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
+    redraw_after_stop = [this] {
+      if (is_waiting_for_key) {
+        RedrawAfterSignals();
+      }
+    };
     el_set(edit, EL_ADDFN, "cairn-complete", "complete a command", &Impl::OnTab);
     el_set(edit, EL_BIND, "^I", "cairn-complete", nullptr);
     line_history = history_init();

@@ -20,7 +20,7 @@ void RestoreTerminal();
 /// Blocks these signals in this thread and in the threads that it starts. Call this before starting
 /// any thread that precedes the editor.
 /// - SIGWINCH and SIGCONT: the editor reads them from a signalfd, and redraws the line.
-/// - SIGTTIN: a read that Ctrl-Z and `bg` have interrupted then fails, and the process runs on.
+/// - SIGTTIN: a read in the background then fails with EIO instead of stopping the process.
 void BlockTerminalSignals();
 
 class LineEditor {
