@@ -82,6 +82,18 @@ const TESTS = {
     }
   },
 
+  anArrivalWhoseMessageIsMissingKeepsTheOrder() {
+    // The trace of node 2 begins after the first of its two equal messages.
+    const fields = { ballot: '10.2', slot: 3 };
+    const steps = play([
+      STATUS, [[1, { verb: 'received', message: 'AcceptSync', from: 2, ...fields }]],
+      send(1, [2], 'Behind', fields), send(2, [1], 'AcceptSync', fields),
+      [[3, { verb: 'crash', when: 'failProcess' }]],
+    ].flat());
+    assert.deepStrictEqual(steps.map(({ label }) => label), ['gets AcceptSync', 'Behind', 'AcceptSync', '✕ crash']);
+    assert.ok(steps[2].arrival.x > steps[2].end, 'the second arrival has the recorded message');
+  },
+
   aStepShowsNothingThatComesLater() {
     const steps = play([...STATUS, ...LESSON]);
     const prepare = steps[landmarkIn(steps, 'Election')];

@@ -8,6 +8,8 @@ const NOTABLE_EVENTS = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
 const STATE_EVENTS = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
 /** A node that resumes within this time was only slow. */
 const STALL_US = 3e6;
+/** Equal messages within this time can't be told apart by their times. */
+const NEAR_US = 1e5;
 
 export class Recording {
   /** Keeps only the events that pass `isWanted`, and at most `limit` of them. */
@@ -117,8 +119,14 @@ export class Recording {
     const queues = [...this.lanes.values()].map(({ events }) => events.flatMap((event, i) => expand({ ...event }, events[i + 1])));
     pairMessages(queues.flat());
     const done = new Set();
+    const isReady = ([{ sent }]) => !sent || done.has(sent);
     for (let open = byFirstEvent(queues); open.length > 0; open = byFirstEvent(open)) {
-      done.add((open.find(([{ sent }]) => !sent || done.has(sent)) ?? open[0]).shift());
+      const cycle = findCycle(open, isReady);
+      if (cycle) {
+        breakCycle(cycle);
+      } else {
+        done.add(open.find(isReady).shift());
+      }
     }
     return [...done];
   }
@@ -140,6 +148,35 @@ function expand(event, next) {
 
 const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time || a[0].node - b[0].node);
 
+/** Returns the queues that wait for each other's messages and so block the first queue, or null. */
+function findCycle(queues, isReady) {
+  const path = [];
+  let [queue] = queues;
+  while (!isReady(queue) && !path.includes(queue)) {
+    path.push(queue);
+    const sender = queue[0].sent.node;
+    queue = queues.find(([{ node }]) => node === sender);
+  }
+  return isReady(queue) ? null : path.slice(path.indexOf(queue));
+}
+
+/**
+ * A cycle means that an arrival's own message is not recorded, and that it was linked with a later,
+ * equal one. Unlinks the arrival that most precedes its message, and passes the message on.
+ */
+function breakCycle(cycle) {
+  const lead = ([{ time, sent }]) => sent.time - time;
+  const [queue] = cycle.sort((a, b) => lead(b) - lead(a));
+  const [orphan] = queue;
+  const { sent } = orphan;
+  sent.arrival = queue.find((event) => !event.sent && event.time - orphan.time < NEAR_US
+    && ['verb', 'from', 'message', 'ballot', 'slot'].every((field) => event[field] === orphan[field]));
+  orphan.sent = undefined;
+  if (sent.arrival) {
+    sent.arrival.sent = sent;
+  }
+}
+
 /**
  * Links each arrival with a matching message, by setting `sent` and `arrival`. Picks the oldest
  * match within 0.1 s, or else the nearest.
@@ -152,7 +189,7 @@ function pairMessages(events) {
   }
   for (const event of events.filter(({ verb }) => verb === 'received')) {
     const equal = sent.get([event.from, event.node, event.message, event.ballot, event.slot].join()) ?? [];
-    const distance = ({ time }) => Math.max(Math.abs(time - event.time), 100000);
+    const distance = ({ time }) => Math.max(Math.abs(time - event.time), NEAR_US);
     event.sent = equal.sort((a, b) => distance(a) - distance(b) || a.time - b.time).shift();
     if (event.sent) {
       event.sent.arrival = event;
