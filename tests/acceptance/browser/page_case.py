@@ -146,7 +146,14 @@ class AtThePage(unittest.TestCase):
         self.reads("#caption", f"Node {leader}'s directory")
 
     def select(self, node):
-        self.browser.click(f"#stage .node[aria-label^='Node {node}:'] .body")
+        """Clicks until the node is selected: the ring can move when the grid beside it changes."""
+        selector = f"#stage .node[aria-label^='Node {node}:']"
+
+        def click():
+            self.browser.click(f"{selector} .body")
+            return self.browser.run("return !!document.querySelector(arguments[0])", f"{selector}.selected")
+
+        wait_until(f"node {node} is selected", click)
 
     def picture(self, name):
         if self.pictures is None:

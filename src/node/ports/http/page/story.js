@@ -54,7 +54,8 @@ export class Story {
         why: this.cluster.allowFaults ? 'Write a key, kill the leader or cut a link, and see what the nodes do.' : '',
       }]);
     } else if (seen !== this.seen) {
-      this.since ??= Date.now();
+      this.changedAt = Date.now();
+      this.since ??= this.changedAt;
       clearTimeout(this.timer);
       this.timer = setTimeout(() => this.tellAll(describeEvents(this.before, this.cluster.state, this.lastLeader)),
         Math.min(REST_MS, this.since + LATEST_MS - Date.now()));
@@ -65,7 +66,8 @@ export class Story {
   }
 
   tellAll(events) {
-    events.forEach(({ words, why, kind }) => this.tell(words, why, kind, this.since ?? Date.now()));
+    // The events get the time of the last change, so that no earlier step of the timeline shows them.
+    events.forEach(({ words, why, kind }) => this.tell(words, why, kind, this.changedAt));
     this.before = this.cluster.state;
     this.lastLeader = this.before.leader || this.lastLeader;
     this.since = null;
