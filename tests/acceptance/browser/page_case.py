@@ -151,7 +151,9 @@ class AtThePage(unittest.TestCase):
 
         def click():
             self.browser.click(f"{selector} .body")
-            return self.browser.run("return !!document.querySelector(arguments[0])", f"{selector}.selected")
+            return self.browser.run(
+                "return !!document.querySelector(arguments[0])", f"{selector}.selected"
+            )
 
         wait_until(f"node {node} is selected", click)
 
