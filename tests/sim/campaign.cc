@@ -20,6 +20,7 @@
 #include "sim/proofs.h"
 #include "sim/prunes.h"
 #include "sim/questions.h"
+#include "sim/readiness.h"
 #include "sim/real_client.h"
 #include "sim/restores.h"
 #include "sim/tenant.h"
@@ -340,6 +341,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   if (!report.failure) {
     report.failure =
         world.failure() ? world.failure() : Judge(world, history, answers, RefusedOf(clients));
+  }
+  if (!report.failure) {
+    report.failure = AllBecomeReady(&world);
   }
   if (!report.failure && !plan.lose_ledgers && !plan.hardship && world.random().Chance(0.3)) {
     report.failure = FindsAWrongState(&world);

@@ -133,6 +133,7 @@ struct SimulatedNode {
   bool was_leading = false;
   bool terminates = false;
   bool is_in_turn = false;  // The engine runs, or waits for a commit.
+  Micros turn_began_at = 0;
   Inbox inbox;              // waits for the write or the pause
   Micros worked = 0;        // processor time used in this turn
   std::size_t questions_open = 0;

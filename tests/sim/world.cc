@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/readiness.h"
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
 #include "sim/process.h"
@@ -192,6 +193,7 @@ void World::Happen(NodeId id, std::function<void(replica::Replica&)> event, Shar
 void World::Turn(NodeId id, const replica::Inbound* first) {
   Node& node = nodes_.at(id);
   node.is_in_turn = true;
+  node.turn_began_at = now_;
   node.room_before_turn = node.room;
   const auto blocks_taken = [&replica = *node.replica] {
     return std::pair(replica.acceptor().unwritten_bytes(),
@@ -458,6 +460,18 @@ NodeId World::Leader() const {
   return leader;
 }
 
+std::string World::WhyNotReady(NodeId id) const {
+  const Node& node = nodes_.at(id);
+  if (!node.replica || (node.is_in_turn && now_ > node.turn_began_at + api::kLoopStallTimeout)) {
+    return "its event loop does not run";
+  }
+  api::StatusReport report;
+  report.replica = node.replica->Report();
+  report.members = node.replica->ReportMembers();
+  report.comparison = node.replica->comparison().Report();
+  return api::WhyNotReady(report);
+}
+
 bool World::Converged() const {
   const auto& first = nodes_.at(roll().voters().empty() ? 1 : roll().voters().begin()->first);
   return roll().open() == 0 && std::ranges::all_of(ids_, [&](NodeId id) {
@@ -489,7 +503,7 @@ void World::Trace(const std::string& line) const {
 }
 
 void World::Fail(const std::string& sentence) {
-  if (!failure_) {
+  if (!failure_ && !may_fork_) {
     failure_ = sentence + " (virtual time " + std::to_string(now_) + " us, seed " +
                std::to_string(options_.seed) + ")";
   }

@@ -119,6 +119,9 @@ class World {
   [[nodiscard]] const Disk& Backup(NodeId node) const { return nodes_.at(node).disk; }
   /// Replaces the node's disk by an old copy while the node is down.
   void RestoreDisk(NodeId node, const Disk& backup);
+  /// Stops all nodes, and replaces all disks by old copies. The nodes then forget promises and may
+  /// decide another chain, so the world checks no rule of agreement from now on.
+  void RestoreAllDisks(const std::map<NodeId, Disk>& backups);
   /// The data directory is lost: the process dies, and starts again with an empty directory and a
   /// new incarnation (R7). Returns false and does nothing if no majority would be left: the rules
   /// allow only a minority to be without its memory at a time.
@@ -152,6 +155,8 @@ class World {
     Cut(a, b);
     Cut(b, a);
   }
+  /// Delays all messages in one direction, until Heal.
+  void Delay(NodeId from, NodeId to, Micros delay) { delays_[{from, to}] = delay; }
   void Heal();
   /// Gives one direction a wrong MTU. A message above kMtu blocks its connection until TCP gives up, and all
   /// messages behind it are lost. On the blocks' connection, the limit is `block_bytes`.
@@ -255,6 +260,8 @@ class World {
   [[nodiscard]] bool Up(NodeId node) const { return nodes_.at(node).replica != nullptr; }
   /// Whether the node fetches something before its replay.
   [[nodiscard]] bool IsStarting(NodeId node) const { return nodes_.at(node).startup != nullptr; }
+  /// Returns the answer of the node's /readyz; empty if the node is ready.
+  [[nodiscard]] std::string WhyNotReady(NodeId id) const;
   /// Counts the starts of the node's process.
   [[nodiscard]] std::uint64_t life(NodeId node) const { return nodes_.at(node).life; }
   [[nodiscard]] const replica::Replica& replica(NodeId node) const {
@@ -511,6 +518,7 @@ class World {
   NodeMap<Node, std::size_t{2} * kCopies> nodes_;
   std::set<std::pair<NodeId, NodeId>> cuts_;
   std::map<std::pair<NodeId, NodeId>, ChokedLink> choked_;
+  std::map<std::pair<NodeId, NodeId>, Micros> delays_;
   Filter is_lost_;
   Hardship hardship_;
   std::map<std::tuple<NodeId, NodeId, replica::Lane>, Connection> connections_;
@@ -534,6 +542,7 @@ class World {
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;
   std::optional<std::string> failure_;
+  bool may_fork_ = false;  // See RestoreAllDisks.
   NodeId stray_ = 0;
   NodeSet suspects_;  // only these nodes may be reported for a differing answer
   Random statement_random_{options_.seed * 15'485'863 + 41};

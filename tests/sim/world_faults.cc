@@ -136,6 +136,7 @@ void World::Heal() {
     situations_.Note(Situation::kHealedDuringPhaseOne);
   }
   cuts_.clear();
+  delays_.clear();
 }
 
 bool World::HasForgotten(NodeId id) const {
@@ -271,6 +272,15 @@ void World::RestoreDisk(NodeId id, const Disk& backup) {
   nodes_.at(id).left = {};
   nodes_.at(id).old = true;
   invariants_.Forget(id);
+}
+
+void World::RestoreAllDisks(const std::map<NodeId, Disk>& backups) {
+  std::ranges::for_each(ids_, [this](NodeId id) { Kill(id); });
+  RunFor(kSecond);  // A message in transit would reveal the old copies.
+  may_fork_ = true;
+  for (const auto& [id, backup] : backups) {
+    RestoreDisk(id, backup);
+  }
 }
 
 void World::BeginAnew(NodeId id) {

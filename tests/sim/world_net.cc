@@ -91,6 +91,9 @@ std::optional<Micros> World::ArrivalOf(NodeId from, const replica::Outbound& mes
   if (random_.Chance(options_.straggling)) {
     way += random_.Below(1'000'000);
   }
+  if (const auto delay = delays_.find({from, message.to}); delay != delays_.end()) {
+    way += delay->second;
+  }
   if (!hardship_.InOrder()) {
     return sent + way;
   }
