@@ -145,6 +145,10 @@ std::string Describe(const NodeCondition& condition) {
              "directory from before `cairn restore` or `cairn recover`. Stop that one, move its "
              "directory away, and start it with the one that the command made, or with an empty "
              "one";
+    case Kind::kForked:
+      return node + " has another chain than " + other +
+             ", because one of them runs on an old copy of a data directory. Keep the directories "
+             "of both, and start the node whose chain you give up with an empty one";
     case Kind::kReportedReplaced:
       return DescribeReportedReplaced(node);
     case Kind::kSuspected:
@@ -192,7 +196,8 @@ NodeId AffectedPeer(const NodeCondition& condition) {
   using Kind = NodeCondition::Kind;
   const Kind kind = condition.kind;
   std::set<NodeId> nodes;
-  if (kind == Kind::kHasLeader || kind == Kind::kOtherEra || kind == Kind::kSuspected) {
+  if (kind == Kind::kHasLeader || kind == Kind::kOtherEra || kind == Kind::kForked ||
+      kind == Kind::kSuspected) {
     nodes.insert(condition.other);
   } else if (kind == Kind::kForming || kind == Kind::kBlockOneUndecided) {
     nodes.insert(OnlyNode(condition.missing));

@@ -44,6 +44,7 @@ struct NodeCondition {
     kInstalling,         ///< It fetches a checkpoint, as the blocks that it lacks are pruned.
     kLostChain,          ///< It was a member of a formed cluster and has no chain.
     kOtherEra,           ///< It has no majority, and `other` belongs to another era.
+    kForked,             ///< It has no leader, and `other` has decided another chain.
     kReportedReplaced,   ///< A peer reports that the chain has permanently replaced it.
     kSuspected,          ///< `other` suspects that it has lost durable state (R7).
     kReplaced,           ///< The chain names another incarnation of it.
@@ -55,7 +56,7 @@ struct NodeCondition {
     kBallotsExhausted,   ///< It has promised the highest possible ballot.
     kLeaderUnreachable,  ///< Its peers reach a leader, but it does not.
     kDiskHung,           ///< A table file write hangs (core/replica/disks.h).
-    kStuckLinks,         ///< Its blocks reach no quorum, or the leader's blocks do not reach it.
+    kStuckLinks,         ///< Its blocks reach no quorum, or a link to or from the leader is stuck.
     kNoLeader,
     kHasLeader,  ///< `other` leads; that may be the node itself.
   };

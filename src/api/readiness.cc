@@ -16,7 +16,7 @@ std::vector<ReadinessCheck> CheckReadiness(const StatusReport& report) {
                         ? ""
                         : "it has applied " + std::to_string(status.applied) + " of " +
                               std::to_string(status.goal) + " blocks"},
-      {"writes", status.full ? "its disk is full: it takes no new blocks" : ""},
+      {"writes", status.full ? "its disk is full: it takes no new blocks" : status.obstacle},
       {"state", report.comparison.is_disputed ? std::string(kDisputedStateMessage) : ""},
   };
 }

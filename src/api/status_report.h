@@ -68,6 +68,8 @@ struct ReplicaStatus {
   /// The other node that `words` is about, or 0. Only the node's own log gets this field.
   NodeId situation_peer = 0;
   StuckLinks stuck = {};  ///< Only the node itself has this field. Its clients get a note.
+  /// Why the node can't serve every request, even if it follows a leader; empty if it can.
+  std::string obstacle = {};
 };
 
 /// What a node last heard of a peer that it is connected with.

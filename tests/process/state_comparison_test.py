@@ -78,6 +78,20 @@ class StateComparison(ProcessTest):
         self.assert_node_1_rebuilds()
         wait_until("node 2 is ready", lambda: self.fetch(2, "/readyz")[0] == 200)
 
+    def test_a_wrong_majority_rebuilds_and_prune_keeps_the_true_value(self):
+        cluster = self.cluster
+        self.stop_and_falsify(1)
+        self.stop_and_falsify(2)
+        cluster.start(1, 2)
+        for node_id in (1, 2):
+            cluster[node_id].says("ITS STATE DIFFERS from the state that node 3 has just rebuilt")
+        wait_until("the states are equal", lambda: cluster.cairn("verify", "--cluster").code == 0)
+        self.assertEqual(self.rebuilds(), [1, 1, 1])
+        pruned = cluster.cairn("prune", "--yes")
+        self.assertEqual(pruned.code, 0, pruned)
+        for node_id in (1, 2, 3):
+            self.assertEqual(cluster.get("color", "--stale", "--node", str(node_id)), b"green")
+
     def test_a_single_voter_does_not_outvote_its_learner(self):
         cluster = self.cluster = self.make_cluster(1).form()
         cluster.put("color", "green")

@@ -48,6 +48,7 @@ class Liar {
     Any(&m.digests.outcomes.value);
     Any(&m.digests.state.value);
     Flip(&m.digests.is_hashing);
+    Flip(&m.digests.contests);
     Number(&m.digests.round_slot);
     ways_.emplace_back([&m] { m.digest.bytes[0] ^= 1U; });
     Number(&m.tip);

@@ -132,10 +132,11 @@ struct SimulatedNode {
   bool moved_out = false;  // its address is that of its copy
   bool was_leading = false;
   bool terminates = false;
-  bool is_in_turn = false;  // The engine runs, or waits for a commit.
+  bool is_quarantined = false;  // Its next start rebuilds a state that was found wrong.
+  bool is_in_turn = false;      // The engine runs, or waits for a commit.
   Micros turn_began_at = 0;
-  Inbox inbox;              // waits for the write or the pause
-  Micros worked = 0;        // processor time used in this turn
+  Inbox inbox;        // waits for the write or the pause
+  Micros worked = 0;  // processor time used in this turn
   std::size_t questions_open = 0;
   std::optional<bool> kill_at_commit;  // true: before the write
   LeftState left;

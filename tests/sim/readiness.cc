@@ -50,7 +50,7 @@ struct ReadinessOracle::Probes : std::enable_shared_from_this<Probes> {
 
   /// `on_reply` gets whether the node has served the call.
   void Send(NodeId node, Probe kind, std::size_t bytes, const std::function<void(bool)>& on_reply) {
-    const std::string key = kind == Probe::kWrite ? "ready/" + std::to_string(++writes)
+    const std::string key = kind == Probe::kWrite    ? "ready/" + std::to_string(++writes)
                             : newest.contains(bytes) ? newest.at(bytes)
                                                      : "ready/absent";
     const std::string value =

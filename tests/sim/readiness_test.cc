@@ -45,18 +45,20 @@ std::size_t CountReady(const World& world) {
 
 /// Observes a new cluster under the fault, and then without it.
 void ObserveFault(std::size_t nodes, std::size_t target,
-                  const std::function<void(World&, const Target&)>& inject) {
+                  const std::function<void(World&, const Target&)>& inject,
+                  bool replaces_leader = true) {
   Scenario cluster(nodes, nodes + target);
   World& world = cluster.world;
   ASSERT_TRUE(cluster.Form());
   ReadinessOracle oracle(&world);
   ASSERT_TRUE(oracle.Write(1));
   ASSERT_EQ(AllBecomeReady(&world), std::nullopt);
+  const NodeId leader = world.Leader();
   const Target hit = TargetsOf(cluster).at(target);
   SCOPED_TRACE(hit.name + " of " + std::to_string(nodes));
   inject(world, hit);
   EXPECT_EQ(oracle.Observe(), std::nullopt);
-  if (hit.nodes.size() == 1) {
+  if (hit.nodes.size() == 1 && (replaces_leader || hit.nodes.front() != leader)) {
     EXPECT_GE(CountReady(world), QuorumOf(nodes)) << "the sound majority stays ready";
   }
   world.EndAllFaults();
@@ -127,15 +129,18 @@ TEST_P(LinkReadinessTest, AReadyNodeServes) {
   };
   for (const std::size_t nodes : {3U, 5U}) {
     for (std::size_t target = 0; target < 4; ++target) {
-      ObserveFault(nodes, target, inject);
+      // A leader whose heartbeats keep arriving stays, however late they are.
+      ObserveFault(nodes, target, inject, std::get<0>(GetParam()) != "LongDelay");
     }
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Product, LinkReadinessTest,
-    ::testing::Combine(NamesOf(kLinkFaults), ::testing::Values("In", "Out", "Both")),
-    [](const auto& each) { return std::get<0>(each.param) + std::get<1>(each.param); });
+INSTANTIATE_TEST_SUITE_P(Product, LinkReadinessTest,
+                         ::testing::Combine(NamesOf(kLinkFaults),
+                                            ::testing::Values("In", "Out", "Both")),
+                         [](const auto& each) {
+                           return std::get<0>(each.param) + std::get<1>(each.param);
+                         });
 
 class DiskReadinessTest : public ::testing::TestWithParam<std::string> {};
 

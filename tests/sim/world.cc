@@ -145,9 +145,10 @@ void World::Start(NodeId id) {
     const std::size_t least = std::max<std::size_t>(1, options_.keys_a_turn / 64 * 16);
     options.max_keys_per_turn = random_.Between(least, options_.keys_a_turn);
   }
-  node.replica = std::make_unique<replica::Replica>(
-      options, node.disk.Recover(node.machine->signers().last_slot, node.machine->applied()),
-      node.machine.get(), now_);
+  replica::RecoveredState recovered =
+      node.disk.Recover(node.machine->signers().last_slot, node.machine->applied());
+  recovered.is_rebuilt = std::exchange(node.is_quarantined, false);
+  node.replica = std::make_unique<replica::Replica>(options, recovered, node.machine.get(), now_);
   node.replica->SetLacksClusterKey(node.lacks_cluster_key);
   node.process = std::make_shared<Process>(this, id);
   node.replica->transfer().SetLiveBytes(options_.live_bytes);

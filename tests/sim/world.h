@@ -141,6 +141,8 @@ class World {
   /// The node's state gets a row that no block has written. Only one node of an era is ever hit, and only
   /// if the others are a quorum and can take checkpoints. Returns false if nothing happens.
   bool SpoilState(NodeId node);
+  /// The states of these nodes get the same wrong row, so that they may outvote the right state.
+  void SpoilMajority(const std::vector<NodeId>& ids);
   /// Like SpoilState, and the node's store also gets a key that no block has written.
   bool AddStrayKey(NodeId node);
   /// Kills and starts the node. Its state survives.
@@ -337,6 +339,7 @@ class World {
     std::set<Revision> revisions = {};  // of all bases
     bool ordered = false;               // an admin has asked to prune
     NodeId spoiled = 0;                 // see SpoilState
+    bool is_majority_spoiled = false;
     Slot skipped_by_spoiled = 0;
     Slot greatest_base = 0;  // that any node of this era has had
   };

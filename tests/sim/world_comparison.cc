@@ -22,6 +22,13 @@ bool World::AddStrayKey(NodeId id) {
   return true;
 }
 
+void World::SpoilMajority(const std::vector<NodeId>& ids) {
+  pruning_.is_majority_spoiled = true;
+  for (const NodeId id : ids) {
+    nodes_.at(id).table->Put(kStrayRow, "stray");
+  }
+}
+
 void World::RestartWithItsState(NodeId id) {
   const double share = std::exchange(options_.state_survives, 1);
   Kill(id);
@@ -34,7 +41,7 @@ void World::WorkOnComparison(NodeId id, const replica::Effects& effects) {
   for (const auto& [peer, difference] : node.replica->comparison().Differences()) {
     const bool is_explained =
         pruning_.spoiled == peer || (pruning_.spoiled == id && !difference.is_outvoted);
-    if (!is_explained && !suspects_.all() && !IsCopy(id)) {
+    if (!is_explained && !pruning_.is_majority_spoiled && !suspects_.all() && !IsCopy(id)) {
       Fail("C3: " + NodeInWords(id) + " reports the state of " + NodeInWords(peer) +
            ", which is right");
     }

@@ -225,14 +225,18 @@ void World::Quarantine(NodeId id, Slot slot) {
   Node& node = nodes_.at(id);
   const CheckpointPtr file = node.disk.FileAt(slot);
   const bool is_outvoted = node.replica->comparison().is_outvoted();
+  const NodeId contester = node.replica->comparison().contested_by();
   const bool has_stray_row = node.table->Get(kStrayRow).has_value();
   Trace("quarantine the state of " + std::to_string(id));
   Kill(id);
   if (IsCopy(id)) {
     return;
   }
-  if (slot == 0 && is_outvoted) {
-    if (!has_stray_row) {
+  if (pruning_.is_majority_spoiled) {
+    Trace("a wrong majority may outvote any node");
+  } else if (slot == 0 && is_outvoted) {
+    // C4: a state that goes wrong right after its rebuild makes the other nodes rebuild once.
+    if (!has_stray_row && (contester == 0 || contester != pruning_.spoiled)) {
       return Fail("C3: " + NodeInWords(id) + " is outvoted, and its state is right");
     }
     situations_.Note(Situation::kOutvotedInComparison);
@@ -249,6 +253,7 @@ void World::Quarantine(NodeId id, Slot slot) {
   }
   situations_.Note(Situation::kWrongStateFound);
   node.left = {};
+  node.is_quarantined = true;
   if (healed_ || pruning_.random.Chance(0.8)) {  // else it crashes between the two steps
     node.disk.RemoveFile(slot);
   }

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "api/readiness.h"
 #include "base/text/text.h"
 #include "client/catch_up_blocker.h"
 
@@ -235,6 +236,24 @@ void CheckDivergence(const api::StatusReport& report, Summary* summary) {
   }
 }
 
+/// Fails the summary if the cluster has a leader, but no node is ready.
+void RequireReadyNode(const std::vector<client::NodeReport>& reports, Summary* summary) {
+  std::string problem;
+  for (const client::NodeReport& node : reports) {
+    const std::string why = node.report ? api::WhyNotReady(*node.report) : "";
+    if (node.report && why.empty()) {
+      return;
+    }
+    if (node.report && (problem.empty() || node.node == summary->leader)) {
+      problem = "NO NODE IS READY: node " + std::to_string(node.node) + " reports: " + why + ".";
+    }
+  }
+  if (summary->problem.ok()) {
+    summary->warnings.push_back(problem);
+    summary->problem = Status::Unavailable(problem);
+  }
+}
+
 /// Warns if a node of another cluster, made from the same file, answers at an address of this one.
 void CompareClusters(const std::vector<client::NodeReport>& reports, Summary* summary) {
   const client::NodeReport* first = nullptr;
@@ -367,6 +386,7 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
   summary.problem = refused != reports.end() ? Status(refused->refused, refused->reason)
                     : summary.quorum         ? Status::Ok()
                                              : Status::Unavailable(summary.words);
+  RequireReadyNode(reports, &summary);
   CompareClusters(reports, &summary);
   CompareFounders(reports, &summary);
   CompareEras(reports, &summary);

@@ -16,7 +16,7 @@ struct Summary {
   bool quorum = false;  ///< There is a leader with a majority.
   std::string words;    ///< The situation, as a sentence for a person.
   /// kIntegrity if the nodes' chains or states differ. Otherwise not ok if a node refuses this client or is
-  /// another one than intended, if there is no majority, or if a member tries to form another cluster.
+  /// another one than intended, if no node is ready, or if a member tries to form another cluster.
   Status problem;
   /// The hash of block 1, which distinguishes clusters of the same name. Nothing if no node knows
   /// it, or if the nodes that know it disagree.

@@ -47,7 +47,7 @@ bool LeadsToRecentReads(const InboundCall& call) {
 void Calls::HandleCall(InboundCall&& call) {
   Clients& clients = *env_->clients;
   if ((RequiresMembership(call.body) && replica_->removed() != 0) ||
-      (call.cluster_unconfirmed && WaitsForLeader(call.body))) {
+      (WaitsForLeader(call.body) && (call.cluster_unconfirmed || replica_->IsForked()))) {
     clients.Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
@@ -124,7 +124,7 @@ void Calls::EndTurn() {
     const bool is_disk_full = replica_->LeaderHint() != 0 && !replica_->Learns();
     ReleaseHeld(is_disk_full ? ~Slot{0} : env_->machine->applied(), now);
   }
-  reads_.Poll(now);
+  reads_.Poll(now, replica_->ReadableSlot());
   if (!env_->machine->paused()) {
     for (InboundCall& call : std::exchange(paused_reads_, {})) {
       clients.Defer(std::move(call));

@@ -303,7 +303,7 @@ bool Reads::OnReadPoint(const replica::LocalAnswer& answer) {
   return true;
 }
 
-void Reads::Poll(Micros now) {
+void Reads::Poll(Micros now, Slot readable) {
   snapshots_.Expire(now);
   if (now >= undo_until_) {
     undo_until_ = 0;
@@ -311,7 +311,7 @@ void Reads::Poll(Micros now) {
   }
   const Slot applied = env_->machine->applied();
   std::erase_if(waiting_reads_, [&](WaitingRead& waiting) {
-    if (applied >= waiting.read_point) {
+    if (readable >= waiting.read_point) {
       RangeOf(waiting.call).stale = true;  // The local state is new enough.
       env_->clients->Defer(std::move(waiting.call));
       return true;

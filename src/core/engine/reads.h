@@ -34,8 +34,8 @@ class Reads {
   void RequestReadPoints(const std::function<replica::Token(const Author&)>& request);
   /// Handles the answer to such a request. Returns false if the token is unknown.
   bool OnReadPoint(const replica::LocalAnswer& answer);
-  /// Defers the reads whose read points are applied. Call in each turn, before any read.
-  void Poll(Micros now);
+  /// Defers the reads whose read points are at most `readable`. Call in each turn, before any read.
+  void Poll(Micros now, Slot readable);
 
  private:
   struct WaitingRead {

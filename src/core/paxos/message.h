@@ -44,6 +44,8 @@ struct StateDigests {
   bool wants_round = false;
   Micros round = 0;     ///< When the sender, as leader, started its last round, by its own clock.
   Slot round_slot = 0;  ///< The slot at which that round compares the whole states.
+  bool is_rebuilt = false;  ///< The sender has recently rebuilt its state from the chain.
+  bool contests = false;  ///< That rebuilt state differs from a majority's, which must rebuild too.
 
   friend bool operator==(const StateDigests&, const StateDigests&) = default;
 };

@@ -51,15 +51,18 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
       (!disks_.MayStoreBlock() || !backpressure().MayAccept())) {
     return;  // This disk can't take the missing blocks now.
   }
-  // The leader's blocks may still be in transit, unless this heartbeat came behind them.
-  if (heartbeat.behind_blocks && (core_.acceptor.accepted() != heartbeat.promised ||
-                                  heartbeat.tip > core_.acceptor.matched())) {
+  // The leader's blocks may still be in transit, unless this heartbeat came behind them. A node that
+  // lacks no slot asks at once, because its reads wait until a hash has matched.
+  const bool has_ballot = core_.acceptor.accepted() == heartbeat.promised;
+  const bool lacks_no_slot =
+      core_.IsFormed() && heartbeat.tip <= (has_ballot ? core_.log().tip() : core_.log().decided());
+  if ((heartbeat.behind_blocks || lacks_no_slot) &&
+      (!has_ballot || heartbeat.tip > core_.acceptor.matched())) {
     SayBehind(from, heartbeat.promised);
   }
   // An Accepted may have been lost. It is sent again while it matters: for undecided blocks,
   // and for the readmission or promotion of this node.
-  if (core_.acceptor.accepted() == heartbeat.promised &&
-      (heartbeat.decided < core_.acceptor.matched() || !IsVoter()) &&
+  if (has_ballot && (heartbeat.decided < core_.acceptor.matched() || !IsVoter()) &&
       accepted_.IsDue({heartbeat.promised, core_.acceptor.matched()}, RepeatAfter(), core_.now)) {
     ack_to_ = from;
   }
@@ -73,6 +76,15 @@ bool Replica::MayPromise() const {
   return IsVoter() || (has_table && !Doubted());
 }
 
+bool Replica::MayConfirmReads() const {
+  // A promise compares no hash if the candidate is ahead. The leader's log or the next fetched block
+  // does, unless this node can't get them because its disk is full or they are pruned.
+  const Slot decided = core_.log().decided();
+  return !Doubted() &&
+         (core_.acceptor.accepted() == core_.acceptor.promised() || decided > decided_at_promise_ ||
+          !disks_.MayStoreBlock() || core_.MaxPeerBase() > decided);
+}
+
 void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepare& prepare) {
   if (!Owns(from, incarnation, prepare.ballot) || !NoteRound(prepare.ballot)) {
     return;
@@ -84,6 +96,7 @@ void Replica::OnPrepare(NodeId from, Incarnation incarnation, const paxos::Prepa
   auto answer = core_.acceptor.OnPrepare(prepare);
   if (auto* promise = std::get_if<paxos::Promise>(&answer)) {
     hopeful_until_ = core_.now + core_.ElectionTimeout();
+    decided_at_promise_ = core_.log().decided();
     promise->base = core_.base.slot;
     core_.Send(from, std::move(*promise));
   } else if (auto* refuse = std::get_if<paxos::Refuse>(&answer)) {
@@ -479,7 +492,7 @@ void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& 
   // R9: a ProbeAck says that this node has promised no higher ballot, so no newer leader has
   // decided anything with its vote.
   if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
-      !Doubted()) {
+      MayConfirmReads()) {
     requests_.lease_times().Vouch(probe.renewed);
     core_.SendAheadOfBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
   } else {

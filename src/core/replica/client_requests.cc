@@ -94,7 +94,6 @@ void ClientRequests::Forward(Token token) {
   const WaitingRequest& waiting = *waiting_.Find(token);
   waiting_.HandTo(token, known_leader_);
   if (known_leader_ != core_.options.self) {
-    last_forwarded_to_ = known_leader_;
     if (waiting.is_write) {
       if (!waiting_.JoinEqualWrite(token)) {
         core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
@@ -164,7 +163,7 @@ void ClientRequests::AnswerLocal(Token token, api::Answer answer) {
   core_.effects.answers.push_back({token, std::move(answer)});
 }
 
-NodeId ClientRequests::ExpireWaiting() {
+void ClientRequests::ExpireWaiting() {
   const bool removed = core_.RemovedAt() != 0;
   std::vector<Token> tokens = waiting_.Overdue(core_.now, removed ? 0 : core_.options.timing.park,
                                                core_.options.timing.expire, kMaxRequestsPerTick);
@@ -176,15 +175,10 @@ NodeId ClientRequests::ExpireWaiting() {
       }
     }
   }
-  NodeId silent_leader = 0;
   for (const Token token : tokens) {
     const WaitingRequest& waiting = *waiting_.Find(token);
-    silent_leader = waiting.in_play > 0 && waiting.handed_to != core_.options.self
-                        ? last_forwarded_to_
-                        : silent_leader;
     AnswerLocal(token, UnavailableAnswer(waiting.is_write && waiting.in_play > 0));
   }
-  return silent_leader;
 }
 
 api::Answer ClientRequests::UnavailableAnswer(bool maybe_applied) const {

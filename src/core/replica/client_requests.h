@@ -26,8 +26,8 @@ namespace cairn::replica {
 class ClientRequests {
  public:
   /// `core` and `disks` are not owned. `condition` explains why a request can't be served now.
-  /// `is_suspected` returns true while a peer suspects that this node's disk is stale, in which
-  /// case the node must not confirm reads (R7).
+  /// `is_suspected` returns true while this node must not confirm reads, because its disk may be
+  /// stale (R7) or its chain may differ from the leader's.
   ClientRequests(
       Core& core, const Disks& disks, std::function<api::NodeCondition()> condition,
       std::function<bool()> is_suspected = [] { return false; })
@@ -49,9 +49,8 @@ class ClientRequests {
   /// Records the current leader (0 if none) and forwards waiting requests to it.
   void FollowLeader(NodeId leader, const Ballot& ballot);
   void OnForwardAnswer(const ForwardAnswer& forward);
-  /// Refuses requests that have waited too long. Returns the leader that left one of them
-  /// unanswered, or 0.
-  NodeId ExpireWaiting();
+  /// Refuses requests that have waited too long.
+  void ExpireWaiting();
 
   // At the leader.
 
@@ -148,9 +147,8 @@ class ClientRequests {
   bool requires_authors_ = false;
   BatchDelay batch_delay_;
   std::map<NodeId, std::size_t> answer_capacity_;
-  NodeId known_leader_ = 0;       // Requests are forwarded to this node.
-  NodeId last_forwarded_to_ = 0;  // Never this node.
-  Ballot known_ballot_;           // The ballot of known_leader_.
+  NodeId known_leader_ = 0;  // Requests are forwarded to this node.
+  Ballot known_ballot_;      // The ballot of known_leader_.
 };
 
 }  // namespace cairn::replica

@@ -171,6 +171,13 @@ NodeId Core::LeaderHint() const {
   return leader ? options.self : election.Leader(acceptor.promised(), now);
 }
 
+Slot Core::MatchedSlot() const {
+  const NodeId followed = leader ? 0 : LeaderHint();
+  const bool has_other_ballot =
+      followed != 0 && election.Last(followed)->promised > acceptor.accepted();
+  return has_other_ballot ? 0 : acceptor.matched();
+}
+
 Micros Core::QuorumWallTime() const {
   std::array<Micros, kMaxNodes> clocks{};
   std::size_t count = 0;

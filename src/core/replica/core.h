@@ -31,7 +31,7 @@ struct ExitReason {
     /// This node's checkpoint at `slot` differs from the quorum's (P2). The driver quarantines the
     /// state, all other derived data, and then that checkpoint file. The next run replays and
     /// fetches the agreed file. If a majority contradicts a statement (S2 in statements.h) or a
-    /// state digest (C3) instead, `slot` is 0 and no file is replaced.
+    /// state digest (C3, C4) instead, `slot` is 0 and no file is replaced.
     kWrongState,
     /// R7: a peer has confirmed that the data directory is an old copy. The node must start over as
     /// a new incarnation.
@@ -58,6 +58,8 @@ struct Core {
   [[nodiscard]] bool MissedForming() const { return !IsFormed() && MaxPeerDecided() > 0; }
   /// Returns the leader as far as this node knows, or 0 if there is none.
   [[nodiscard]] NodeId LeaderHint() const;
+  /// Returns the slot up to which hashes have shown that this log equals the leader's.
+  [[nodiscard]] Slot MatchedSlot() const;
 
   /// Returns the members according to the decided blocks, or the genesis nodes before block 1.
   [[nodiscard]] const Members& members() const { return log().members(); }

@@ -47,6 +47,11 @@ api::NodeCondition Replica::Assess() const {
     condition.other = *other_era_node;
     return condition;
   }
+  if (const NodeId forked = ForkedVoter(); forked != 0) {
+    condition.kind = Kind::kForked;
+    condition.other = forked;
+    return condition;
+  }
   condition.other = suspected_by != 0 ? suspected_by : leader;
   condition.stuck = stuck_links_.Report();
   condition.supported_version = core_.options.supported_version;
@@ -75,6 +80,50 @@ api::NodeCondition Replica::Assess() const {
                    : core_.election.NeighbourContent(core_.now)   ? Kind::kLeaderUnreachable
                                                                   : Kind::kNoLeader;
   return condition;
+}
+
+NodeId Replica::ForkedVoter() const {
+  if (core_.LeaderHint() != 0 ||
+      (core_.HasConnectedQuorum() && !core_.election.NeighbourContent(core_.now))) {
+    return 0;  // This node has a leader, or is about to elect one.
+  }
+  const std::vector<NodeId> missing = core_.MissingVoters();
+  const auto forked = std::ranges::find(missing, api::LinkState::kForked,
+                                        [this](NodeId node) { return fencing_.LinkTo(node); });
+  return forked == missing.end() ? 0 : *forked;
+}
+
+void Replica::TrackProgress() {
+  const NodeId leader = core_.leader ? 0 : core_.LeaderHint();
+  const Slot newest = std::max(core_.log().tip(), leader != 0 ? LastOf(leader)->tip : 0);
+  if (core_.machine->applied() >= std::min(awaited_slot_, newest)) {
+    awaited_slot_ = newest;
+    awaited_since_ = core_.now;
+  }
+}
+
+std::string Replica::DescribeObstacle() const {
+  const Micros limit = core_.options.timing.expire;
+  const std::string too_long = " more than " + std::to_string(limit / kSecond) + " s";
+  const NodeId leader = core_.leader ? 0 : core_.LeaderHint();
+  const auto answers_in_time = [&](NodeId node) {
+    const paxos::Heartbeat* const last = LastOf(node);
+    return last == nullptr || last->echo == 0 || core_.now <= last->echo + limit;
+  };
+  if (!disks_.HasSpaceForWrites()) {
+    return api::Describe(api::FullDisks{disks_.FullNodes()});
+  }
+  if (core_.now > awaited_since_ + limit && core_.machine->applied() < awaited_slot_) {
+    return "it has waited" + too_long + " for block " + std::to_string(awaited_slot_) +
+           ": check the disks and the links of all nodes";
+  }
+  if (!answers_in_time(leader) ||
+      (core_.HasConnectedQuorum() && !core_.HasQuorum(core_.members(), answers_in_time))) {
+    return "the leader or a majority takes" + too_long + " to answer: check their disks and links";
+  }
+  return leader != 0 && core_.MatchedSlot() == 0
+             ? "it has not yet compared its chain with the leader's"
+             : "";
 }
 
 bool Replica::StuckOnFullDisks() const {
@@ -123,6 +172,7 @@ api::ReplicaStatus Replica::Report() const {
   status.tip_hash = core_.log().tip_hash();
   status.quorum =
       leader != 0 && IsSatisfied() && !backpressure().IsHung() && !stuck_links_.IsCutOff();
+  status.obstacle = DescribeObstacle();
   status.stuck = stuck_links_.Report();
   status.heard = core_.election.LinkedCount(core_.now);
   status.missing = core_.MissingVoters();

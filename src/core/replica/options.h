@@ -75,6 +75,8 @@ struct RecoveredState {
   std::vector<HeldFile> files = {};  ///< The file of the base, and those above it.
   /// The approximate size of the ledger's blocks, which counts towards the next checkpoint.
   std::uint64_t block_bytes = 0;
+  /// The start has found the state gone or quarantined, and has rebuilt it from the chain.
+  bool is_rebuilt = false;
 };
 
 }  // namespace cairn::replica

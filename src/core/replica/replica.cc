@@ -32,8 +32,9 @@ Replica::Replica(Options options, const RecoveredState& recovered, kv::StateMach
     : core_(std::move(options), recovered, machine, now),
       disks_(core_),
       requests_(
-          core_, disks_, [this] { return Assess(); }, [this] { return Doubted(); }),
-      transfer_(core_, disks_, recovered, [this] { StepDown(); }),
+          core_, disks_, [this] { return Assess(); }, [this] { return !MayConfirmReads(); }),
+      comparison_(core_, recovered.is_rebuilt),
+      transfer_(core_, disks_, comparison_, recovered, [this] { StepDown(); }),
       heads_(core_, recovered.heads),
       fencing_(core_, heads_, recovered,
                [this]() -> std::optional<Micros> {
@@ -85,9 +86,8 @@ void Replica::Tick(Micros now, Micros wall) {
     SendHeartbeats();
     requests_.reads().Forget(core_.now - std::min(core_.now, core_.options.timing.expire));
   }
-  if (const NodeId silent = requests_.ExpireWaiting(); silent != 0) {
-    stuck_links_.Suspect(silent);
-  }
+  requests_.ExpireWaiting();
+  TrackProgress();
   fencing_.Tick();
   transfer_.Tick();
   heads_.Tick();
@@ -389,7 +389,8 @@ void Replica::KeepLeading() {
     StopLeading();  // the others can go on without this disk
     return;
   }
-  if (stuck_links_.MustStepDown()) {
+  // A leader that is behind a peer fetches its blocks, but only a follower can install its base.
+  if (stuck_links_.MustStepDown() || core_.MaxPeerBase() > core_.log().tip()) {
     StopLeading();
     return;
   }
@@ -420,7 +421,8 @@ void Replica::ConsiderElection() {
                                                                          log.tip(), core_.now));
   const bool may_stand = IsVoter() && !handover_.leaving() && able && !core_.MissedForming() &&
                          !IsSatisfied() && !core_.election.NeighbourContent(core_.now) &&
-                         stuck_links_.ReachesQuorum() && core_.MaxPeerBase() <= log.decided();
+                         stuck_links_.ReachesQuorum() && !stuck_links_.MustStepDown() &&
+                         core_.MaxPeerBase() <= log.decided();
   if (core_.LeaderHint() != 0 && tries_ > 0) {
     tries_ = 0;
     next_stand_ = 0;

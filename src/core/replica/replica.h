@@ -213,6 +213,14 @@ class Replica {
     return leader != 0 && !stuck_links_.IsStuck(leader, core_.options.self) &&
            disks_.MayStoreBlock() && !backpressure().IsHung();
   }
+  /// Returns the greatest read point that this node may serve. A slot alone is not enough: after
+  /// nodes were put back to old copies, this node may have applied another block at that slot.
+  [[nodiscard]] Slot ReadableSlot() const {
+    return std::min(core_.machine->applied(),
+                    core_.leader ? core_.log().tip() : core_.MatchedSlot());
+  }
+  /// Whether this node has no leader, and knows of a voter that has decided another chain.
+  [[nodiscard]] bool IsForked() const { return ForkedVoter() != 0; }
   [[nodiscard]] bool leading() const { return core_.leader.has_value(); }
   [[nodiscard]] bool IsVoter() const;
   [[nodiscard]] const paxos::Acceptor& acceptor() const { return core_.acceptor; }
@@ -277,6 +285,8 @@ class Replica {
   [[nodiscard]] Micros RepeatAfter() const;
   void SayBehind(NodeId leader, const Ballot& ballot);
   [[nodiscard]] bool MayPromise() const;
+  /// R9: whether this node's promise may count as the confirmation of a read.
+  [[nodiscard]] bool MayConfirmReads() const;
   void WeighPromises();
   /// False if the blocks do not fit this node's chain or disk.
   [[nodiscard]] bool LearnFromPromise(NodeId node);
@@ -334,15 +344,21 @@ class Replica {
 
   // For people (describe.cc).
   [[nodiscard]] api::NodeCondition Assess() const;
+  /// See api::ReplicaStatus::obstacle.
+  [[nodiscard]] std::string DescribeObstacle() const;
+  /// Updates awaited_slot_ and awaited_since_.
+  void TrackProgress();
+  /// Returns the voter that IsForked refers to, or 0.
+  [[nodiscard]] NodeId ForkedVoter() const;
   /// Whether this node leads, but its adopted log can't be decided because disks are full.
   [[nodiscard]] bool StuckOnFullDisks() const;
 
   Core core_;
   Disks disks_;
   ClientRequests requests_;
+  StateComparison comparison_;
   StateTransfer transfer_;
   Heads heads_;
-  StateComparison comparison_{core_};
   Statements statements_{core_, heads_, comparison_};
   Fencing fencing_;
   StuckLinks stuck_links_{core_};
@@ -366,6 +382,9 @@ class Replica {
   Micros leads_since_ = 0;
   Slot beat_decided_ = 0;  // the decided slot that the last heartbeats named
   Slot told_decided_ = 0;  // the one that watched followers know, as a leader
+  Slot decided_at_promise_ = core_.log().decided();
+  Slot awaited_slot_ = 0;  // The newest block that this node knew of at awaited_since_.
+  Micros awaited_since_ = core_.now;
   Micros watched_until_ = 0;
   Ballot followed_;  // the leader's ballot at the last tick
   Micros followed_since_ = 0;

@@ -16,12 +16,15 @@ constexpr Micros kMinRoundInterval = kSecond / 4;
 constexpr Micros kRestPerHashTime = 15;
 constexpr unsigned kMaxRoundBackoffs = 5;
 constexpr Micros kVerdictTimeout = kSecond;
+/// A node with faulty hardware makes the others rebuild at most this often.
+constexpr Micros kRebuiltTime = 3600 * kSecond;
 
 std::uint64_t TagOfBlock(const Hash& hash) { return Reader(ViewOf(hash.bytes)).U64(); }
 
 }  // namespace
 
-StateComparison::StateComparison(Core& core) : core_(core), confirmed_at_(core.now) {
+StateComparison::StateComparison(Core& core, bool is_rebuilt)
+    : core_(core), confirmed_at_(core.now), awaits_confirmation_(is_rebuilt) {
   if (const BlockPtr block = core_.log().At(core_.machine->applied())) {
     second_ = block->header.time / kSecond;
   }
@@ -120,6 +123,7 @@ paxos::StateDigests StateComparison::PrepareHeartbeat() {
   if (is_alone) {
     confirmed_request_ = requested_;
     confirmed_at_ = core_.now;
+    awaits_confirmation_ = false;
   } else if (last_hashing_.state.slot != 0 && Compare(Subject::kState, last_hashing_.state)) {
     OnStateConfirmed();
   }
@@ -127,6 +131,10 @@ paxos::StateDigests StateComparison::PrepareHeartbeat() {
     if (const paxos::StateDigests* const digests = DigestsOf(member.id)) {
       CompareOutcomes(digests->previous_outcomes);
       CompareOutcomes(digests->outcomes);
+      if (digests->contests && differences_.contains(member.id) && !IsRebuilt(core_.options.self)) {
+        contested_by_ = member.id;
+        is_outvoted_ = true;
+      }
     }
   }
 
@@ -147,7 +155,9 @@ paxos::StateDigests StateComparison::PrepareHeartbeat() {
           .is_hashing = hashing_.has_value(),
           .wants_round = !is_hashing && WantsRound(),
           .round = has_round ? round_ : 0,
-          .round_slot = has_round ? round_slot_ : 0};
+          .round_slot = has_round ? round_slot_ : 0,
+          .is_rebuilt = IsRebuilt(core_.options.self),
+          .contests = contests_};
 }
 
 bool StateComparison::WantsRound() const {
@@ -188,6 +198,10 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
       return core_.Votes(voter.id) && values.contains(voter.id) && values.at(voter.id) == value;
     });
   };
+  const auto is_backed_by_chain = [&](std::uint64_t value) {
+    return std::ranges::any_of(
+        values, [&](const auto& each) { return each.second == value && IsRebuilt(each.first); });
+  };
   const bool is_confirmed = has_majority(own.digest.value);
   const bool can_outvote = core_.members().CountVoters() > 1;
   const bool awaits_votes =
@@ -198,21 +212,39 @@ bool StateComparison::Compare(Subject subject, const OwnDigest& own) {
         last_equal_[node] = last_hashing_;
         differences_.erase(node);
       }
+    } else if (has_majority(value) && awaits_confirmation_ && !is_backed_by_chain(value)) {
+      contests_ = true;
+      RecordDifference(node, own.slot, false);
     } else if (has_majority(value) && can_outvote) {
       is_outvoted_ = true;
     } else if (!awaits_votes && (is_state || own.slot > last_equal_[node].state.slot)) {
-      const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
-      entry->second.slot = std::max(entry->second.slot, own.slot);
-      entry->second.is_outvoted |= is_confirmed && can_outvote;
-      difference_count_ += is_new ? 1 : 0;
+      RecordDifference(node, own.slot, is_confirmed && can_outvote);
     }
   }
   return is_confirmed;
 }
 
+void StateComparison::RecordDifference(NodeId node, Slot slot, bool is_outvoted) {
+  const auto [entry, is_new] = differences_.try_emplace(node, Difference{.since = core_.now});
+  entry->second.slot = std::max(entry->second.slot, slot);
+  entry->second.is_outvoted |= is_outvoted;
+  difference_count_ += is_new ? 1 : 0;
+}
+
+bool StateComparison::IsRebuilt(NodeId node) const {
+  if (node == core_.options.self) {
+    return awaits_confirmation_ || core_.now < rebuilt_until_;
+  }
+  return DigestsOf(node) != nullptr && DigestsOf(node)->is_rebuilt;
+}
+
 void StateComparison::OnStateConfirmed() {
   if (std::exchange(is_confirmed_, true)) {
     return;
+  }
+  if (std::exchange(awaits_confirmation_, false)) {
+    rebuilt_until_ = core_.now + kRebuiltTime;
+    contests_ = false;
   }
   confirmed_request_ = last_hashing_.request;
   confirmed_at_ = core_.now;
@@ -235,7 +267,7 @@ std::map<NodeId, StateComparison::Difference> StateComparison::Differences() con
 }
 
 bool StateComparison::IsDisputed() const {
-  return is_outvoted_ || std::ranges::any_of(Differences(), [this](const auto& each) {
+  return is_outvoted_ || contests_ || std::ranges::any_of(Differences(), [this](const auto& each) {
            return !each.second.is_outvoted && core_.members().HasVoter(each.first);
          });
 }

@@ -11,6 +11,8 @@
 // C3: a node stops and rebuilds its state only if a majority of the voters, and at least two, agree
 // on another digest. Any other difference is reported until the two whole states are equal. A node
 // whose state differs from a voter's serves no keys until a majority confirms its state.
+// C4: the chain outranks a majority. A node that has just rebuilt its state yields only to a majority
+// that includes another rebuilt state. Otherwise it contests the majority, whose nodes then rebuild.
 
 #include <cstdint>
 #include <deque>
@@ -32,13 +34,15 @@ class StateComparison {
     bool is_outvoted = false;  ///< A majority confirms this node. If false, either may be wrong.
   };
 
-  /// `core` is not owned.
-  explicit StateComparison(Core& core);
+  /// `core` is not owned. `is_rebuilt` is RecoveredState::is_rebuilt.
+  StateComparison(Core& core, bool is_rebuilt);
 
   /// Asks for a comparison of a state that is captured after this call.
   void RequestRound();
   void OnApplied(const Block& block, std::span<const kv::Outcome> outcomes);
   void OnHeartbeat(const paxos::Heartbeat& heartbeat);
+  /// Records that the node's checkpoint at `slot` has another digest than a quorum's.
+  void OnCheckpointDiffers(NodeId node, Slot slot) { RecordDifference(node, slot, true); }
 
   /// Whether the state must be captured before the next block is applied.
   [[nodiscard]] bool IsDue() const;
@@ -52,6 +56,12 @@ class StateComparison {
 
   /// Whether this node must rebuild its state.
   [[nodiscard]] bool is_outvoted() const { return is_outvoted_; }
+  /// Returns the node whose rebuilt state has outvoted this node's (C4), or 0.
+  [[nodiscard]] NodeId contested_by() const { return contested_by_; }
+  /// Whether this node has rebuilt its state, and no majority has confirmed it since.
+  [[nodiscard]] bool awaits_confirmation() const { return awaits_confirmation_; }
+  /// Whether any member's state is known to differ from this node's.
+  [[nodiscard]] bool HasDifference() const { return is_outvoted_ || !differences_.empty(); }
   /// Whether a voter's state differs from this node's, and no majority confirms this node's.
   [[nodiscard]] bool IsDisputed() const;
   /// Whether a comparison that began after `time` found the peer's whole state equal to this one.
@@ -82,7 +92,10 @@ class StateComparison {
   void CompareOutcomes(const paxos::BlockDigest& peer_digest);
   /// Compares `own` with the peers' digests of the same block. Returns whether a majority agrees.
   bool Compare(Subject subject, const OwnDigest& own);
+  void RecordDifference(NodeId node, Slot slot, bool is_outvoted);
   void OnStateConfirmed();
+  /// C4: whether the node, which may be this one, has rebuilt its state recently.
+  [[nodiscard]] bool IsRebuilt(NodeId node) const;
   [[nodiscard]] bool WantsRound() const;
   void JoinRound(const Ballot& ballot, Micros round, Slot slot);
   void BackOff();
@@ -113,6 +126,11 @@ class StateComparison {
   std::map<NodeId, Difference> differences_;
   std::uint64_t difference_count_ = 0;
   bool is_outvoted_ = false;
+
+  bool awaits_confirmation_;
+  Micros rebuilt_until_ = 0;  // After its confirmation, a rebuilt state counts as such until then.
+  bool contests_ = false;
+  NodeId contested_by_ = 0;
 };
 
 }  // namespace cairn::replica

@@ -10,6 +10,8 @@ namespace {
 
 /// A node asks for this many tests within Timing::stuck.
 constexpr Micros kLinkTests = 5;
+/// A sound link rests this many times as long as its last test took, so tests don't crowd a slow line.
+constexpr Micros kRestPerTestTime = 20;
 
 bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0; }
 
@@ -18,6 +20,10 @@ bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0;
 void StuckLinks::OnMessage(const Inbound& inbound) {
   Incoming& in = incoming_.at(inbound.from);
   if (in.is_stuck == in.is_reported && ApproximateSize(inbound.message) > kLargeMessageBytes) {
+    const Micros took = in.wanted_test == 0 ? 0 : core_.now - in.wanted_test;
+    Micros& next_test_at = next_test_at_.at(inbound.from);
+    next_test_at = std::max(
+        next_test_at, core_.now + std::max(core_.options.timing.stuck, kRestPerTestTime * took));
     in = {};  // Only once the state was reported: until then the peer keeps sending reminders.
   }
   const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
@@ -62,7 +68,7 @@ void StuckLinks::Tick(const ArrivalTracker& arrivals) {
       continue;
     }
     Incoming& in = incoming_.at(peer);
-    if (!in.is_stuck && !in.is_suspected && (has_advanced || !IsAhead(*last))) {
+    if (!in.is_stuck && now < next_test_at_.at(peer) && (has_advanced || !IsAhead(*last))) {
       in = {};
     } else if (is_arriving(in.is_stuck ? peer : ArrivalTracker::kAnyPeer)) {
       in.waited = 0;  // The last test may be that slow message, or wait behind it.
@@ -113,8 +119,10 @@ bool StuckLinks::ReachesQuorum() const {
 }
 
 bool StuckLinks::IsCutOff() const {
-  return (!ReachesQuorum() && core_.HasConnectedQuorum()) ||
-         IsStuck(core_.LeaderHint(), core_.options.self);
+  const NodeId self = core_.options.self;
+  const NodeId leader = core_.LeaderHint();
+  return (!ReachesQuorum() && core_.HasConnectedQuorum()) || IsStuck(leader, self) ||
+         IsStuck(self, leader);
 }
 
 bool StuckLinks::MustStepDown() const {
@@ -124,10 +132,14 @@ bool StuckLinks::MustStepDown() const {
                                   HasNode(core_.election.Last(node)->heard, voter.id) &&
                                   !IsStuck(node, voter.id) && !IsStuck(voter.id, node));
     };
-    return core_.IsConnected(node) && core_.Votes(node) &&
+    return core_.IsConnected(node) && core_.Votes(node) && !core_.election.Last(node)->full &&
            paxos::HasQuorum(core_.members(), would_follow);
   };
-  return !ReachesQuorum() && std::ranges::any_of(core_.election.peers(), could_lead);
+  const auto is_sound = [this](NodeId node) {
+    return !IsStuck(core_.options.self, node) && !IsStuck(node, core_.options.self);
+  };
+  return !core_.HasQuorum(core_.members(), is_sound) &&
+         std::ranges::any_of(core_.election.peers(), could_lead);
 }
 
 api::StuckLinks StuckLinks::Report() const {

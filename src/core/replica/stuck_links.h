@@ -2,7 +2,7 @@
 // Detects links that carry heartbeats but no blocks, such as links with a wrong MTU (R8).
 //
 // A node suspects a link if the peer has blocks that the node lacks and neither its log nor a slow
-// message makes progress, or if the peer never answered a forwarded request. The node then asks the
+// message makes progress, or if no large message has arrived for a while. The node then asks the
 // peer for a test: a heartbeat padded to a large message. A test needs no disk space and no vote,
 // so only the network can fail it. After several lost tests in a row, the link is stuck in that
 // direction, and the node's heartbeats report so until a large message arrives.
@@ -24,11 +24,11 @@ namespace cairn::replica {
 class StuckLinks {
  public:
   /// `core` is not owned.
-  explicit StuckLinks(const Core& core) : core_(core), ticked_at_(core.now) {}
+  explicit StuckLinks(const Core& core) : core_(core), ticked_at_(core.now) {
+    next_test_at_.fill(core.now + core.options.timing.stuck);
+  }
 
   void OnMessage(const Inbound& inbound);
-  /// Tests the link from the peer, even if the peer has no block that this node lacks.
-  void Suspect(NodeId peer) { incoming_.at(peer).is_suspected = true; }
   void Tick(const ArrivalTracker& arrivals);
   /// Fills in the fields of a heartbeat that is about to be sent to the peer.
   void FillHeartbeat(NodeId peer, paxos::Heartbeat* beat);
@@ -39,9 +39,9 @@ class StuckLinks {
   [[nodiscard]] bool IsStuck(NodeId from, NodeId to) const;
   /// Whether this node is connected to a quorum that its blocks can reach.
   [[nodiscard]] bool ReachesQuorum() const;
-  /// Whether stuck links keep this node's blocks from a quorum, or the leader's from this node.
+  /// Whether stuck links keep this node's blocks from a quorum, or separate it from the leader.
   [[nodiscard]] bool IsCutOff() const;
-  /// Whether this leader's blocks reach no quorum, while the other voters could do without it.
+  /// Whether this node lacks sound links to a quorum, while the other voters could do without it.
   [[nodiscard]] bool MustStepDown() const;
   /// Returns this node's stuck links, except those to peers that have been down for a while.
   [[nodiscard]] api::StuckLinks Report() const;
@@ -51,7 +51,6 @@ class StuckLinks {
   struct Incoming {
     Micros waited = 0;  // Time without progress while the peer was able to send.
     std::uint64_t wanted_test = 0;
-    bool is_suspected = false;
     bool is_stuck = false;
     bool is_reported = false;  // A heartbeat to the peer has reported `is_stuck`.
   };
@@ -68,6 +67,7 @@ class StuckLinks {
   Micros ticked_at_;
   std::tuple<Ballot, Slot, Slot> position_;  // The log position at the last tick.
   std::array<Incoming, kMaxNodes + 1> incoming_ = {};
+  std::array<Micros, kMaxNodes + 1> next_test_at_ = {};  // Of the link from each peer.
   std::array<Outgoing, kMaxNodes + 1> outgoing_ = {};
 };
 

@@ -212,6 +212,7 @@ void TakePruning(wire::StatusReport* from, FieldCheck& check, api::StatusReport*
   replica.agreed = CheckedSlot(from->agreed(), check);
   replica.base_bytes = from->base_bytes();
   replica.pruning_waits = CheckedText(from->mutable_pruning_waits(), check);
+  replica.obstacle = CheckedText(from->mutable_obstacle(), check);
   report->disk = {.ledger = from->ledger_bytes(),
                   .state = from->state_bytes(),
                   .versions = from->versions_bytes(),

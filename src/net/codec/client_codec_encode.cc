@@ -161,6 +161,7 @@ void FillPruning(const api::StatusReport& from, wire::StatusReport* to) {
   to->set_agreed(replica.agreed);
   to->set_base_bytes(replica.base_bytes);
   to->set_pruning_waits(replica.pruning_waits);
+  to->set_obstacle(replica.obstacle);
   to->set_ledger_bytes(from.disk.ledger);
   to->set_state_bytes(from.disk.state);
   to->set_versions_bytes(from.disk.versions);

@@ -35,7 +35,9 @@ paxos::StateDigests CheckedDigests(const wire::StateDigests& from, FieldCheck& c
           .is_hashing = from.is_hashing(),
           .wants_round = from.wants_round(),
           .round = from.round(),
-          .round_slot = CheckedSlot(from.round_slot(), check)};
+          .round_slot = CheckedSlot(from.round_slot(), check),
+          .is_rebuilt = from.is_rebuilt(),
+          .contests = from.contests()};
 }
 
 paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {

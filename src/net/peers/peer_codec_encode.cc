@@ -37,6 +37,8 @@ void FillDigests(const paxos::StateDigests& from, wire::StateDigests* to) {
   to->set_wants_round(from.wants_round);
   to->set_round(from.round);
   to->set_round_slot(from.round_slot);
+  to->set_is_rebuilt(from.is_rebuilt);
+  to->set_contests(from.contests);
 }
 
 // Encoding: one Put function for each message type.

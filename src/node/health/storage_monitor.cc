@@ -97,8 +97,15 @@ void StorageMonitor::OnWrongState(Slot slot) {
     return;
   }
   // The directory is changed before the log line, so that a crash can't undo what the line reports.
-  OnDamage(DamagedPart::kWrongState, "its state differs from that of the quorum, and is rebuilt",
+  OnDamage(DamagedPart::kWrongState, "its state differs from that of other nodes, and is rebuilt",
            slot);
+  if (const NodeId contester = replica_->comparison().contested_by(); contester != 0) {
+    spdlog::error(
+        "ITS STATE DIFFERS from the state that node {} has just rebuilt from the chain, so its "
+        "earlier answers may have been wrong. It keeps the state in {}/quarantine, and rebuilds",
+        contester, path);
+    return;
+  }
   spdlog::error(
       "ITS STATE DIFFERS: its {} has another digest than that of a quorum, so its earlier answers "
       "may have been wrong. It keeps the state in {}/quarantine, and rebuilds. Check this "

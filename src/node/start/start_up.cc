@@ -347,6 +347,7 @@ class Start {
     replica::RecoveredState& recovered = durable_.recovered;
     recovered.holes = ledger().holes();
     recovered.commits = ledger().commits();
+    recovered.is_rebuilt = durable_.repaired.contains("state");
     recovered.block_bytes = storage::BytesOfFiles(durable_.directory.Sub("ledger"));
     if (const std::shared_ptr<storage::CheckpointFile> file = durable_.base->get()) {
       recovered.base = {file->index()->slot(), durable_.base->blocks().back()->hash,

@@ -1,6 +1,7 @@
 #include "core/replica/fencing/fencing.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -33,6 +34,35 @@ bool IsReplacedByReadmissions(const std::vector<SignerList>& lists, NodeId node,
     }
   }
   return false;
+}
+
+/// Whether the message names a decided block that differs from one that this node has decided.
+bool ShowsAnotherChain(const Message& message, const paxos::Acceptor& acceptor) {
+  const paxos::Log& log = acceptor.log();
+  const auto differs = [&log](Slot slot, const Hash& hash) {
+    return slot >= log.first() && slot <= log.decided() && !log.Has(slot, hash);
+  };
+  // A leader's blocks above its decided slot prove nothing, because it may have been replaced.
+  const auto contradicts = [&](std::span<const BlockPtr> blocks, Slot decided) {
+    const auto is_decided = [decided](const BlockPtr& block) { return block->slot() <= decided; };
+    return decided <= log.tip() + kMaxSlotLeap &&
+           acceptor.Contradicts({blocks.begin(), std::ranges::partition_point(blocks, is_decided)});
+  };
+  if (const auto* const accept = std::get_if<paxos::Accept>(&message)) {
+    return contradicts({&accept->block, 1}, accept->decided);
+  }
+  if (const auto* const sync = std::get_if<paxos::AcceptSync>(&message)) {
+    return contradicts(sync->blocks, sync->decided) ||
+           (sync->decided == sync->tip && differs(sync->tip, sync->tip_hash));
+  }
+  if (const auto* const blocks = std::get_if<paxos::Blocks>(&message)) {
+    return !blocks->by_hash && acceptor.Contradicts(blocks->blocks);
+  }
+  if (const auto* const promise = std::get_if<paxos::Promise>(&message)) {
+    return acceptor.Contradicts(*promise);
+  }
+  const auto* const base = std::get_if<Base>(&message);
+  return base != nullptr && differs(base->slot, base->hash);
 }
 
 }  // namespace
@@ -141,14 +171,7 @@ void Fencing::RecordRejection(const Inbound& inbound, RejectedSender rejection) 
 }
 
 bool Fencing::IsForked(const Inbound& inbound) {
-  const auto* blocks = std::get_if<paxos::Blocks>(&inbound.message);
-  const auto* promise = std::get_if<paxos::Promise>(&inbound.message);
-  const auto* base = std::get_if<Base>(&inbound.message);
-  const paxos::Log& log = core_.log();
-  if ((base != nullptr && base->slot >= log.first() && base->slot <= log.decided() &&
-       !log.Has(base->slot, base->hash)) ||
-      (blocks != nullptr && !blocks->by_hash && core_.acceptor.Contradicts(blocks->blocks)) ||
-      (promise != nullptr && core_.acceptor.Contradicts(*promise))) {
+  if (ShowsAnotherChain(inbound.message, core_.acceptor)) {
     forked_runs_[inbound.from] = inbound.stamp.run_id;
   }
   const auto known = forked_runs_.find(inbound.from);

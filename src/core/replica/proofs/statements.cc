@@ -220,7 +220,8 @@ void Statements::Evaluate(Collection* collection) {
     if (majority == by_digest.end() || answer.digest == majority->first) {
       continue;
     }
-    if (node == self && majority->second.size() > 1) {
+    // C4: a state that was just rebuilt waits for the verdict of the comparison.
+    if (node == self && majority->second.size() > 1 && !comparison_.awaits_confirmation()) {
       is_state_wrong_ = true;
       return;
     }

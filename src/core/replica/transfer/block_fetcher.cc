@@ -45,7 +45,7 @@ void BlockFetcher::Poll(bool is_continuing) {
   awaits_apply_ = false;
   if (core_.leader || !disks_.MayStoreBlock()) {
     catch_up_.Stop();
-    FetchFromNonVotersAhead();
+    FetchFromPeersAhead();
     return;
   }
   if (decided - core_.machine->applied() > core_.options.recent_blocks ||
@@ -141,12 +141,15 @@ void BlockFetcher::RequestMissingBlocks(bool is_continuing) {
   }
 }
 
-void BlockFetcher::FetchFromNonVotersAhead() {
+void BlockFetcher::FetchFromPeersAhead() {
   if (!core_.leader || !core_.IsFormed() || core_.MaxPeerDecided() <= core_.log().decided()) {
     return;
   }
-  for (const NodeId node : core_.VotersToReadmit()) {
-    if (core_.election.Last(node)->decided > core_.log().decided()) {
+  // A new leader is about to decide the blocks that it has adopted, so it need not fetch them.
+  const bool is_deciding = core_.now < decided_at_ + core_.ElectionTimeout();
+  const Slot reached = is_deciding ? core_.log().tip() : core_.log().decided();
+  for (const NodeId node : core_.election.peers()) {
+    if (core_.election.Linked(node, core_.now) && core_.election.Last(node)->decided > reached) {
       FetchForCandidate(node);
     }
   }

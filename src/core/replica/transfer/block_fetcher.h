@@ -88,8 +88,8 @@ class BlockFetcher {
   /// Returns whether the first block of the answer to a Behind can still be expected.
   [[nodiscard]] bool AwaitsLeader() const;
   void RequestMissingBlocks(bool is_continuing);
-  /// A non-voter that is ahead of the leader may have another chain, which its blocks reveal.
-  void FetchFromNonVotersAhead();
+  /// A peer that is ahead of the leader has blocks that the leader has lost, or another chain.
+  void FetchFromPeersAhead();
   /// Sends the blocks that are in memory, and leaves the others to the driver.
   void Serve(const ServeBlocks& serve);
   void Learn(const std::vector<BlockPtr>& blocks);

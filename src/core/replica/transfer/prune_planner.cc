@@ -11,6 +11,8 @@ namespace {
 /// replacement doubles the wait, up to about five minutes: a cause such as a full disk may persist.
 constexpr Micros kElectionsToReplace = 4;
 constexpr unsigned kMaxReplaceDoublings = 8;
+/// The longest wait for the digests of the voters beyond a quorum.
+constexpr Micros kMaxDigestWait = 60 * kSecond;
 
 }  // namespace
 
@@ -54,6 +56,8 @@ void PrunePlanner::OnApplied(const Block& block) {
   block_bytes_ += block.encoded.size();
   if (retention.pending.slot == block.slot()) {
     bytes_to_pending_ = block_bytes_;
+    pending_at_ = core_.now;
+    await_voters_until_.reset();
     replace_at_.reset();
   } else if (retention.agreed_at == block.slot()) {
     block_bytes_ -= std::exchange(bytes_to_pending_, 0);
@@ -92,7 +96,13 @@ bool PrunePlanner::PolicyAllows() const {
 
 std::optional<Request> PrunePlanner::NextRecordForPending(const CheckpointVotes& votes) {
   const kv::Retention& retention = core_.machine->retention();
-  if (votes.IsAgreed() && PolicyAllows()) {
+  // A slower voter may show that the states differ. It gets as much time again as the quorum took.
+  if (votes.IsAgreed() && !await_voters_until_) {
+    await_voters_until_ = core_.now + std::max(kElectionsToReplace * core_.ElectionTimeout(),
+                                               std::min(core_.now - pending_at_, kMaxDigestWait));
+  }
+  if (votes.IsAgreed() && PolicyAllows() && !votes.states_differ &&
+      (votes.in_progress == 0 || core_.now >= await_voters_until_)) {
     return MakePruneRequest({retention.pending.slot, votes.digest, retention.pending.revision});
   }
   // A new checkpoint does not make different states equal, and it restarts a retention period. So
@@ -118,6 +128,9 @@ std::string PrunePlanner::DescribeWait(const CheckpointVotes& votes) const {
   const std::string checkpoint = "the checkpoint of slot " + std::to_string(retention.pending.slot);
   if (votes.matching + votes.in_progress + votes.failed + votes.absent < votes.quorum) {
     return "a majority with one digest for " + checkpoint + ": the states of the nodes differ";
+  }
+  if (votes.states_differ) {
+    return "all nodes to have equal states: see `cairn status`";
   }
   if (!PolicyAllows()) {
     return retention.policy.kind == RetentionPolicy::Kind::kPeriod

@@ -30,6 +30,7 @@ struct CheckpointVotes {
   std::size_t failed = 0;  ///< Voters that have passed the block without a file.
   std::size_t absent = 0;  ///< Voters that are disconnected, fenced, or too full to take the block.
   std::size_t quorum = 0;
+  bool states_differ = false;  ///< The majority may be wrong, so the blocks must stay (C4).
 
   [[nodiscard]] bool IsAgreed() const { return matching >= quorum; }
   /// Returns whether the connected voters may still agree.
@@ -65,6 +66,8 @@ class PrunePlanner {
   std::uint64_t block_bytes_;           // Of the blocks above the agreed checkpoint.
   std::uint64_t bytes_to_pending_ = 0;  // The share of those up to the pending checkpoint.
   std::optional<std::uint64_t> live_bytes_;
+  Micros pending_at_ = core_.now;  // When this node applied the pending checkpoint's block.
+  std::optional<Micros> await_voters_until_;  // Set once a quorum has the pending checkpoint.
   std::optional<Micros> replace_at_;  // Set while no quorum can have the pending checkpoint.
   unsigned replacements_ = 0;         // Consecutive checkpoints that this node has replaced.
 };

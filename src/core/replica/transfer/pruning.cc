@@ -5,15 +5,17 @@
 
 namespace cairn::replica {
 
-Pruning::Pruning(Core& core, const Disks& disks, Installer& installer,
+Pruning::Pruning(Core& core, const Disks& disks, Installer& installer, StateComparison& comparison,
                  const RecoveredState& recovered)
     : core_(core),
       disks_(disks),
       installer_(installer),
+      comparison_(comparison),
       planner_(core, disks, recovered.block_bytes),
       durable_decided_(recovered.head.decided) {
   for (const HeldFile& file : recovered.files) {
     files_[file.slot] = file;
+    distrusted_slot_ = recovered.is_rebuilt ? std::max(distrusted_slot_, file.slot) : 0;
   }
 }
 
@@ -42,6 +44,7 @@ void Pruning::OnCheckpointTaken(const HeldFile& file) {
   }
   if (!file.digest.IsZero()) {
     files_[file.slot] = file;
+    taken_at_ = core_.now;
     // The file may have been finished just after it was discarded. Update decides again.
     std::erase(core_.effects.discard, file.slot);
   }
@@ -63,18 +66,37 @@ void Pruning::Update() {
   if (target_) {
     CompareDigest(target_->base.slot, target_->base.digest);
   }
-  // With a retention period kPrune comes late, so look for a wrong state before it.
-  if (const Slot pending = retention().pending.slot; pending != 0 && files_.contains(pending)) {
-    if (const CheckpointVotes votes = CountVotes(); votes.IsAgreed()) {
-      CompareDigest(pending, votes.digest);
-    }
-  }
+  ComparePending();
   if (mismatch_slot_ != 0) {
     return;
   }
   DiscardUnneeded();
   installer_.SetWantedFile(MustFetch() ? agreed : Base{});
   installer_.SetWritingSlot(writing_slot_);
+}
+
+void Pruning::ComparePending() {
+  const Slot pending = retention().pending.slot;
+  const CheckpointVotes votes = pending != 0 ? CountVotes() : CheckpointVotes{};
+  if (pending == 0 || !votes.IsAgreed()) {
+    return;
+  }
+  for (const Member& member : core_.members().entries) {
+    const paxos::Heartbeat* const last = core_.election.Last(member.id);
+    if (core_.election.Heard(member.id, core_.now) && last->checkpoint == pending &&
+        !last->digest.IsZero() && last->digest != votes.digest) {
+      comparison_.OnCheckpointDiffers(member.id, pending);
+    }
+  }
+  // This node stops only after its heartbeats have shown its digest, so that the others don't prune.
+  if (core_.now >= taken_at_ + 2 * core_.options.timing.heartbeat) {
+    CompareDigest(pending, votes.digest);
+  }
+}
+
+Hash Pruning::PendingDigest() const {
+  const Slot pending = retention().pending.slot;
+  return pending > distrusted_slot_ ? FileAt(pending).digest : Hash{};
 }
 
 bool Pruning::MustFetch() const {
@@ -160,6 +182,7 @@ std::optional<Request> Pruning::NextRecord() {
   const Slot last =
       files_.contains(retention().agreed.slot) ? retention().agreed.slot : core_.base.slot;
   if (retention().pending.slot != 0) {
+    ComparePending();
     record = planner_.NextRecordForPending(CountVotes());
   } else if (planner_.IsDue(FileAt(last).bytes)) {
     record = MakeCheckpointRequest();
@@ -185,12 +208,15 @@ HeldFile Pruning::FileAt(Slot slot) const {
 
 CheckpointVotes Pruning::CountVotes() const {
   const Slot pending = retention().pending.slot;
-  return CountCheckpointVotes(core_, FileAt(pending).digest, writing_slot_ == pending);
+  CheckpointVotes votes = CountCheckpointVotes(core_, PendingDigest(), writing_slot_ == pending);
+  votes.states_differ =
+      comparison_.HasDifference() || (!PendingDigest().IsZero() && PendingDigest() != votes.digest);
+  return votes;
 }
 
 void Pruning::FillHeartbeat(paxos::Heartbeat* heartbeat) const {
   heartbeat->checkpoint = retention().pending.slot;
-  heartbeat->digest = FileAt(heartbeat->checkpoint).digest;
+  heartbeat->digest = PendingDigest();
   heartbeat->taking = writing_slot_ != 0 && writing_slot_ == heartbeat->checkpoint;
 }
 

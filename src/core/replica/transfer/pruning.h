@@ -18,6 +18,7 @@
 #include "api/status_report.h"
 #include "core/replica/core.h"
 #include "core/replica/disks.h"
+#include "core/replica/state_comparison.h"
 #include "core/replica/transfer/installer.h"
 #include "core/replica/transfer/prune_planner.h"
 
@@ -26,7 +27,8 @@ namespace cairn::replica {
 class Pruning {
  public:
   /// No argument is owned.
-  Pruning(Core& core, const Disks& disks, Installer& installer, const RecoveredState& recovered);
+  Pruning(Core& core, const Disks& disks, Installer& installer, StateComparison& comparison,
+          const RecoveredState& recovered);
 
   /// Returns whether the driver must take a checkpoint of the current state.
   [[nodiscard]] bool OnApplied(const Block& block);
@@ -77,6 +79,10 @@ class Pruning {
   }
   /// Requires: a checkpoint is pending.
   [[nodiscard]] CheckpointVotes CountVotes() const;
+  /// Returns the digest with which this node votes on the pending checkpoint; zeros if none.
+  [[nodiscard]] Hash PendingDigest() const;
+  /// Finds the nodes whose pending checkpoint differs from a quorum's, this node included.
+  void ComparePending();
   void CompareDigest(Slot slot, const Hash& agreed);
   void DiscardUnneeded();
   /// Describes what delays the move to the target. Returns "" if nothing does.
@@ -86,11 +92,14 @@ class Pruning {
   Core& core_;
   const Disks& disks_;
   Installer& installer_;
+  StateComparison& comparison_;
   PrunePlanner planner_;
   std::map<Slot, HeldFile> files_;  // The base's file and later ones.
   Slot writing_slot_ = 0;           // 0 while the driver writes no file.
   std::optional<Target> target_;
-  Slot durable_decided_;  // The decided slot in the ledger's head.
+  Slot durable_decided_;      // The decided slot in the ledger's head.
+  Slot distrusted_slot_ = 0;  // The files up to this slot come from a state that was since rebuilt.
+  Micros taken_at_ = 0;       // When the driver last finished a file.
   bool is_base_held_ = false;
   Slot mismatch_slot_ = 0;
 };

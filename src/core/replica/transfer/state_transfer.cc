@@ -6,12 +6,12 @@
 
 namespace cairn::replica {
 
-StateTransfer::StateTransfer(Core& core, const Disks& disks, const RecoveredState& recovered,
-                             std::function<void()> on_overruled)
+StateTransfer::StateTransfer(Core& core, const Disks& disks, StateComparison& comparison,
+                             const RecoveredState& recovered, std::function<void()> on_overruled)
     : core_(core),
       block_fetcher_(core, disks, recovered, std::move(on_overruled)),
       installer_(core, disks, block_fetcher_),
-      pruning_(core, disks, installer_, recovered) {}
+      pruning_(core, disks, installer_, comparison, recovered) {}
 
 void StateTransfer::OnCheckpointTaken(const HeldFile& file) {
   pruning_.OnCheckpointTaken(file);

@@ -21,9 +21,9 @@ namespace cairn::replica {
 
 class StateTransfer {
  public:
-  /// `core` and `disks` are not owned. See BlockFetcher for `on_overruled`.
-  StateTransfer(Core& core, const Disks& disks, const RecoveredState& recovered,
-                std::function<void()> on_overruled);
+  /// No reference is owned. See BlockFetcher for `on_overruled`.
+  StateTransfer(Core& core, const Disks& disks, StateComparison& comparison,
+                const RecoveredState& recovered, std::function<void()> on_overruled);
 
   // Functions for the driver.
 

@@ -40,7 +40,7 @@ class EngineReadsTest : public ::testing::Test {
   /// A turn has time for one block.
   void Turn() {
     const auto time_is_up = [] { return true; };
-    reads_.Poll(host_.now);
+    reads_.Poll(host_.now, host_.machine.applied());
     watches_.Poll(host_.now, time_is_up);
     index_.Poll(host_.now, time_is_up);
     watches_.CatchUp(host_.now, time_is_up);
