@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/answer_check.h"
+#include "sim/careless_client.h"
 #include "sim/changes.h"
 #include "sim/client.h"
 #include "sim/damaged_starts.h"
@@ -292,6 +293,8 @@ Report Run(const Plan& plan, std::ostream* trace) {
     client->WorkInBulk();
     clients.emplace_back(std::move(client))->Run();
   }
+  const CarelessClient careless(&world, plan.seed * 256'203'221 + 53,
+                                plan.careless ? plan.duration : 0);
   if (plan.real_clients) {
     doors.Trouble(plan.duration);
   }

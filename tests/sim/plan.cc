@@ -534,6 +534,7 @@ Plan PlanOf(std::uint64_t seed) {
   plan.clients = random.Between(1, 6);
   plan.real_clients = seed % 4 == 0;
   plan.ops = seed % 4 < 2;
+  plan.careless = plan.ops && Random(seed * 275'604'541 + 90).Chance(0.6);
   plan.lose_ledgers = seed % 8 == 3;
   plan.duration = random.Between(2 * kSecond, 8 * kSecond);
   const Micros pace = random.Chance(0.3) ? 100'000 : 600'000;

@@ -76,7 +76,8 @@ struct Plan {
   /// In some plans: the conditions of network and machines for a while after all is healed.
   std::optional<Hardship> hardship;
 
-  bool bulk = false;  ///< One more client puts and deletes many keys at a time.
+  bool bulk = false;      ///< One more client puts and deletes many keys at a time.
+  bool careless = false;  ///< One more client sends odd arguments (careless_client.h).
   /// What happens to a cluster of an old version once all is healed.
   enum class Ending : std::uint8_t { kAsItIs, kUpgraded, kUpgradedOnFullDisks, kOutgrown };
   Ending ending = Ending::kAsItIs;

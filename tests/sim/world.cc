@@ -377,7 +377,11 @@ bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
     Note(Situation::kWatchLaggedWithoutIndex);
   }
   call.address = process->door().Open(std::move(on_reply));
-  auto take = [process, waiting = std::move(call)](replica::Replica&) mutable {
+  auto take = [this, id, process, waiting = std::move(call)](replica::Replica&) mutable {
+    for (api::CallBody& body :
+         neighbour_ ? neighbour_(id, waiting.body) : std::vector<api::CallBody>()) {
+      process->calls().HandleCall({process->door().Open([](const auto&) {}), std::move(body)});
+    }
     process->calls().HandleCall(std::move(waiting));
   };
   Happen(id, std::move(take), Share::kClients, bytes);

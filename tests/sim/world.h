@@ -224,6 +224,10 @@ class World {
   bool Write(NodeId node, const Request& request, OnAnswer on_answer, bool awaits_apply = false,
              bool may_read_result = false);
   bool Read(NodeId node, const std::string& key, OnAnswer on_answer);
+  /// Whenever an engine takes a call, it first takes the calls that `neighbour` returns. Their
+  /// replies are dropped.
+  using Neighbour = std::function<std::vector<api::CallBody>(NodeId, const api::CallBody&)>;
+  void OnCall(Neighbour neighbour) { neighbour_ = std::move(neighbour); }
   bool AskLease(NodeId node, const api::LeaseCall& lease, OnAnswer on_answer);
   bool Manage(NodeId node, const api::ManageCall& call, OnAnswer on_answer);
   bool Upgrade(NodeId node, ClusterVersion version, std::uint32_t without, OnAnswer on_answer);
@@ -533,6 +537,7 @@ class World {
   Situations situations_;
   std::map<std::pair<ClientId, Sequence>, Slot> seen_requests_;
   std::optional<std::uint64_t> lie_;
+  Neighbour neighbour_;
   std::optional<std::string> failure_;
   NodeId stray_ = 0;
   NodeSet suspects_;  // only these nodes may be reported for a differing answer

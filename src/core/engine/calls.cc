@@ -42,6 +42,15 @@ bool LeadsToRecentReads(const InboundCall& call) {
   return !call.needs_authors && write != nullptr && write->may_read_result;
 }
 
+/// Turns swapped bounds into an empty range. Calls share scans and caches, which combine their
+/// bounds and rely on `from <= to`.
+void NormalizeBounds(api::CallBody* call) {
+  if (auto* const range = std::get_if<api::RangeCall>(call);
+      range != nullptr && !range->to.empty() && range->to < range->from) {
+    range->to = range->from;
+  }
+}
+
 }  // namespace
 
 void Calls::HandleCall(InboundCall&& call) {
@@ -53,6 +62,7 @@ void Calls::HandleCall(InboundCall&& call) {
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
     return;
   }
+  NormalizeBounds(&call.body);
   if (LeadsToRecentReads(call)) {
     reads_.ExpectRecentReads();
   }
