@@ -12,8 +12,6 @@ namespace {
 
 using etcdserverpb::LeaseTimeToLiveResponse;
 
-constexpr std::int64_t kMaxRequestedTtlSeconds = 9'000'000'000;
-
 /// Responds with the fields of `lease_info`, followed by the keys of the lease.
 RpcStatus ListLeaseKeys(Job* job, api::LeaseId lease, const LeaseTimeToLiveResponse& lease_info) {
   auto* const scan =
@@ -44,13 +42,14 @@ RpcStatus GrantToRpcStatus(const Status& status) {
 
 RpcStatus Serve(Job* job, const etcdserverpb::LeaseGrantRequest& request,
                 etcdserverpb::LeaseGrantResponse* response) {
-  if (request.ttl() > kMaxRequestedTtlSeconds) {
+  if (request.ttl() > api::kMaxLeaseSeconds) {
     return EtcdError(GrpcCode::kOutOfRange, "too large lease TTL");
   }
   const auto id = request.id() != 0 ? static_cast<api::LeaseId>(request.id())
                                     : api::LeaseIdFromRandom(system::RandomBits());
-  const auto seconds = static_cast<std::uint32_t>(
-      std::clamp<std::int64_t>(request.ttl(), api::kMinLeaseSeconds, api::kMaxLeaseSeconds));
+  // In etcd's API, a TTL of 0 or less asks for the shortest lease.
+  const auto seconds =
+      static_cast<std::uint32_t>(std::max<std::int64_t>(request.ttl(), api::kMinLeaseSeconds));
   response->set_id(static_cast<std::int64_t>(id));
   response->set_ttl(seconds);
   return job->Write(Op::kLease, {}, api::EncodeGrant({id, seconds}), response->mutable_header(),

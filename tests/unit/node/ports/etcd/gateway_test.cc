@@ -295,7 +295,7 @@ TEST_P(GatewayTest, RefusesInTheWordsThatClientsCompare) {
            {"kv/txn",
             R"({"success":[{"request_put":{"key":"YQ==","ignore_lease":true,"lease":1}}]})", 400, 3,
             "etcdserver: lease is provided"},
-           {"lease/grant", R"({"TTL":"9000000001"})", 400, 11, "etcdserver: too large lease TTL"},
+           {"lease/grant", R"({"TTL":"31536001"})", 400, 11, "etcdserver: too large lease TTL"},
            {"lease/revoke", R"({"ID":5})", 404, 5, "etcdserver: requested lease not found"},
            {"auth/authenticate", "{}", 412, 9, "etcdserver: authentication is not enabled"},
            {"kv/compaction", "{}", 400, 11,
