@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <exception>
 #include <map>
 #include <new>
@@ -49,6 +50,9 @@ class Http2 final : public Protocol {
       nghttp2_option_set_no_auto_window_update(option, 1);
       // RequestHead checks the fields. The library would refuse etcdctl, whose :authority is a URL.
       nghttp2_option_set_no_http_messaging(option, 1);
+      // The library would end the connection, with all its watches, after 1,000 canceled calls.
+      // Handlers bound the work that outlives a stream (node/ports/bridge.h).
+      nghttp2_option_set_stream_reset_rate_limit(option, UINT64_MAX, 0);
       (void)nghttp2_session_server_new2(&session_, callbacks, this, option);
     }
     nghttp2_option_del(option);

@@ -252,6 +252,8 @@ void Stream::SetHead(Reply reply, bool whole) {
     reply.headers.emplace_back("Date", DateNow());
     if (whole && may_have_body) {
       reply.headers.emplace_back("Content-Length", std::to_string(reply.body.size()));
+    } else if (!whole) {  // Without this header, nginx holds the chunks back.
+      reply.headers.emplace_back("X-Accel-Buffering", "no");
     }
   }
   std::string body = std::exchange(reply.body, {});

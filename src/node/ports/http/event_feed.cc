@@ -49,10 +49,8 @@ bool EventFeed::Subscribe(const ExchangePtr& viewer) {
   if (viewers_.size() >= std::min(kMaxViewers, config_->max_connections / 2)) {
     return false;
   }
-  // Without the second header, nginx holds events back.
   viewer->Begin(WithCors(viewer->request(), {.type = "text/event-stream",
-                                             .headers = {{"Cache-Control", "no-store"},
-                                                         {"X-Accel-Buffering", "no"}}}));
+                                             .headers = {{"Cache-Control", "no-store"}}}));
   viewers_.push_back(viewer);
   last_event_.clear();  // The new viewer needs the event even if it is unchanged.
   has_new_viewer_ = true;
