@@ -1,16 +1,17 @@
 """gRPC calls on one HTTP/2 connection (RFC 9113), for tests that control how many calls are
 open and when their responses are read."""
 
-import io
 import itertools
 import socket
 import struct
+import time
 
 from harness.cluster import PATIENCE
 
 _DATA, _HEADERS, _RST_STREAM, _SETTINGS, _GOAWAY, _WINDOW_UPDATE = 0, 1, 3, 4, 7, 8
 _END_STREAM, _ACK, _END_HEADERS = 1, 1, 4
 _INITIAL_WINDOW_SIZE = 4
+_CANCEL = 8
 _LARGE_WINDOW = 1 << 30
 
 
@@ -55,23 +56,38 @@ class GrpcConnection:
                              + _frame(_DATA, _END_STREAM, stream, body))
         return stream
 
+    def cancel(self, stream):
+        self._socket.sendall(_frame(_RST_STREAM, 0, stream, struct.pack(">I", _CANCEL)))
+
+    def await_bytes(self, count):
+        """Waits until the server has sent this many bytes, and leaves them unread."""
+        deadline = time.monotonic() + PATIENCE
+        while len(self._socket.recv(count, socket.MSG_PEEK)) < count:
+            assert time.monotonic() < deadline, "the server has sent too little"
+            time.sleep(0.01)
+
     def responses(self, streams):
         """Reads until these streams, which must be all open ones, have ended. Returns their
         response messages. The message of a failed call is empty. Call it once for a connection."""
-        return [body[5:] for body in self._bodies(streams)]
+        bodies = {stream: bytearray() for stream in streams}
+        for stream, payload in self._data(bodies):
+            bodies[stream] += payload
+        return [bytes(bodies[stream][5:]) for stream in streams]
 
     def messages(self, stream):
-        """Like `responses`, for one call that has many responses."""
-        body, messages = io.BytesIO(self._bodies([stream])[0]), []
-        while prefix := body.read(5):
-            messages.append(body.read(int.from_bytes(prefix[1:], "big")))
-        return messages
+        """Like `responses`, for one call that has many responses. Yields each as it arrives."""
+        body = bytearray()
+        for _, payload in self._data([stream]):
+            body += payload
+            while len(body) >= (end := 5 + int.from_bytes(body[1:5], "big")):
+                yield bytes(body[5:end])
+                del body[:end]
 
-    def _bodies(self, streams):
+    def _data(self, streams):
+        """Yields the stream and the payload of each DATA frame, until these streams have ended."""
         window = struct.pack(">HI", _INITIAL_WINDOW_SIZE, _LARGE_WINDOW)
         self._socket.sendall(_frame(_SETTINGS, 0, 0, window)
                              + _frame(_WINDOW_UPDATE, 0, 0, struct.pack(">I", _LARGE_WINDOW)))
-        bodies = {stream: bytearray() for stream in streams}
         unfinished = set(streams)
         with self._socket.makefile("rb") as file:
             while unfinished:
@@ -80,8 +96,7 @@ class GrpcConnection:
                 length, kind, flags, stream = struct.unpack(">IBBI", b"\0" + head)
                 payload = file.read(length)
                 assert kind not in (_RST_STREAM, _GOAWAY), (kind, stream, payload)
-                if kind == _DATA:
-                    bodies[stream] += payload
+                if kind == _DATA and stream in streams:
+                    yield stream, payload
                 if kind in (_DATA, _HEADERS) and flags & _END_STREAM:
-                    unfinished.remove(stream)
-        return [bytes(bodies[stream]) for stream in streams]
+                    unfinished.discard(stream)

@@ -23,6 +23,10 @@ constexpr Micros kBarrierInterval = kSecond;
 constexpr Micros kMinPollInterval = 1'000;
 // How often an idle watch polls the node, unless it must detect a lost leader or report progress.
 constexpr std::uint32_t kIdleWaitMs = 10'000;
+// Clients ignore a message for a watch that they don't have. The id -1 would address all watches.
+constexpr std::int64_t kNoWatchId = -2;
+// The least size of a message's last chunk that has this id and a `cancel_reason` of one byte.
+constexpr std::size_t kMinVoidChunkBytes = 14;
 
 /// The Go client gives up on "no leader", but resumes its watches after any other message.
 RpcStatus ResumableError() { return EtcdError(GrpcCode::kUnavailable, "the node does not answer"); }
@@ -103,7 +107,8 @@ void WatchStream::OnCapacity(std::size_t reserved) {
   written_bytes_ = 0;
   if (large_revision_ && reserved >= kMaxReadBytes &&
       std::exchange(large_revision_->needs_capacity, false)) {
-    Run(large_revision_->watch);
+    large_revision_->phase == LargeRevision::Phase::kVoiding ? VoidMessage()
+                                                             : Run(large_revision_->watch);
   }
   while (!large_revision_ && !blocked_.empty() && blocked_.front().bytes <= reserved) {
     Watch* const watch = &watches_.at(blocked_.front().id);
@@ -286,13 +291,40 @@ void WatchStream::HandleFailure(Watch* watch, std::size_t reserved_bytes) {
   } else {
     return End(status);
   }
-  if (large_revision_ && large_revision_->watch == watch) {
-    End(status);  // The message in progress can't be completed.
-  } else if (const std::size_t bytes = message.ByteSizeLong() + 1; MaySend(bytes, reserved_bytes)) {
+  if (!large_revision_ || large_revision_->watch != watch) {
+    const std::size_t bytes = message.ByteSizeLong() + 1;
+    MaySend(bytes, reserved_bytes) ? Remove(watch, 0, &message) : WaitForCapacity(watch, bytes);
+  } else if (large_revision_->phase != LargeRevision::Phase::kSending) {
+    // This message makes the client drop the fragments that it has, so no other may come first.
+    large_revision_.reset();
     Remove(watch, 0, &message);
+  } else if (watches_.size() == 1 || watches_.contains(kNoWatchId) ||
+             large_revision_->bytes < kMinVoidChunkBytes) {
+    End(status);  // A client with one watch may not look at the id.
   } else {
-    WaitForCapacity(watch, bytes);
+    large_revision_->phase = LargeRevision::Phase::kVoiding;
+    large_revision_->needs_capacity = true;
   }
+}
+
+void WatchStream::VoidMessage() {
+  constexpr std::size_t kMaxLastChunkBytes = 128;  // The length of its padding takes one byte.
+  LargeRevision& large = *large_revision_;
+  Response chunk;
+  if (large.bytes > kMaxLastChunkBytes) {
+    chunk.mutable_cancel_reason()->resize(
+        std::min(large.bytes - kMaxLastChunkBytes / 2, engine::kLargePartBytes), ' ');
+    large.bytes -= chunk.ByteSizeLong();
+    large.needs_capacity = true;
+    return channel_->AddChunk(chunk);
+  }
+  chunk.set_watch_id(kNoWatchId);  // In Protobuf, the last value of a field counts.
+  chunk.mutable_cancel_reason()->resize(large.bytes - kMinVoidChunkBytes + 1, ' ');
+  channel_->AddChunk(chunk);
+  channel_->EndMessage();
+  Watch* const watch = large.watch;
+  large_revision_.reset();
+  ReadNext(watch);  // The read fails again, and then the watch ends like any other.
 }
 
 void WatchStream::HandleChanges(Watch* watch, std::size_t reserved_bytes) {
@@ -377,6 +409,8 @@ void WatchStream::ContinueLargeRevision() {
       if (is_last) {
         channel_->EndMessage();
       }
+      break;
+    case LargeRevision::Phase::kVoiding:  // This phase reads nothing.
       break;
   }
   if (is_done) {

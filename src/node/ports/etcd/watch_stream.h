@@ -48,7 +48,7 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   };
   /// A revision that takes several reads. Nothing else is sent until it is complete.
   struct LargeRevision {
-    enum class Phase : std::uint8_t { kFragments, kMeasuring, kSending };
+    enum class Phase : std::uint8_t { kFragments, kMeasuring, kSending, kVoiding };
 
     Watch* watch = nullptr;
     Phase phase = Phase::kMeasuring;
@@ -81,6 +81,10 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   void HandleChanges(Watch* watch, std::size_t reserved_bytes);
   void BeginLargeRevision(Watch* watch);
   void ContinueLargeRevision();
+  /// Sends the next chunk of a begun message whose remaining events can't be read, as after a prune.
+  /// It pads the message to its stated length and addresses it to no watch, so that the client sees
+  /// no partial revision and the stream's other watches continue.
+  void VoidMessage();
   /// Records that the watch has sent all events up to `revision`.
   void MarkSent(Watch* watch, Revision revision);
   void SetBehind(Watch* watch, bool is_behind);

@@ -239,6 +239,9 @@ class WatchStreamTest : public ::testing::Test {
     if (range->from == "late" && withholds_) {
       return std::nullopt;
     }
+    if (range->from == "large/" && reads_before_prune_-- <= 0) {
+      return api::Answer{Code::kCompacted, {}, 0, {}, 0, kPrunedRevision};
+    }
     std::optional<api::ReplyBody> reply = node_.Answer(call.body);
     if (auto* failure = std::get_if<api::Answer>(&*reply)) {
       failure->revision = compacted_;
@@ -259,6 +262,8 @@ class WatchStreamTest : public ::testing::Test {
   std::atomic<bool> waits_ = true;  // False: each wait for changes runs out at once.
   std::atomic<Revision> compacted_ = 0;
   std::atomic<int> replies_ = 0;
+  static constexpr Revision kPrunedRevision = 1000;
+  std::atomic<int> reads_before_prune_ = 0;  // Counts the reads from the key "large/".
   Bridge bridge_{{}};
   Runner runner_{&bridge_};
   PortState port_{.runner = &runner_};
@@ -522,6 +527,40 @@ TEST_F(WatchStreamTest, ACompactionWithinAMessageDoesNotChangeItsLength) {
   SetReading(true);
   EXPECT_EQ(Events().at(0),
             "large/0=small@5(vvvvv) large/1=small@5(vvvvv) large/2=small@5(vvvvv) ");
+}
+
+TEST_F(WatchStreamTest, APruneAtAnyReadOfALargeRevisionEndsOnlyItsWatch) {
+  constexpr int kValues = 4;
+  const std::int64_t revision = ReplaceLargeValues(kValues);
+  for (const bool fragment : {false, true}) {
+    WatchRequest large = All(revision, true, fragment);
+    large.mutable_create_request()->set_key("large/");
+    int reads = 0;
+    for (int whole_revisions = 0; whole_revisions == 0; ++reads) {
+      SCOPED_TRACE(reads);
+      Leave();
+      Connect({});
+      reads_before_prune_ = reads;
+      Send({Key("a"), large});
+      Await([this] {
+        return client_->status || std::ranges::any_of(client_->messages, &WatchResponse::canceled);
+      });
+      Put("a", "1");
+      ASSERT_EQ(Events()[0], "a=1@" + std::to_string(bridge_.facts().revision) + " ");
+      int events = 0;
+      for (const WatchResponse& message : Messages(0)) {
+        events += message.watch_id() == 1 ? message.events_size() : 0;
+        if (message.canceled()) {
+          EXPECT_EQ(message.watch_id(), 1);
+          EXPECT_EQ(message.compact_revision(), kPrunedRevision);
+        } else if (message.watch_id() == 1 && !message.created() && !message.fragment()) {
+          EXPECT_EQ(events, kValues) << "the client must see no partial revision";
+          ++whole_revisions;
+        }
+      }
+    }
+    EXPECT_GT(reads, kValues);
+  }
 }
 
 TEST_F(WatchStreamTest, ALargeRevisionThatIsFilteredOutGivesNoMessage) {
