@@ -27,20 +27,23 @@ bool FrozenState::CopyStep() {
 }
 
 void FrozenState::Scan(std::string_view from, std::string_view to, const Visit& visit) const {
-  // A cursor sorts its overlay, and the loop has cursors of its own.
-  if (!std::exchange(has_own_copies_, true)) {
-    if (overlays_.active != nullptr) {
-      overlays_.active = overlays_.active->CopyAt(overlays_.mark);
-    }
-    if (overlays_.frozen != nullptr) {
-      overlays_.frozen = overlays_.frozen->CopyAt(Overlay::Cursor::kLatest);
-    }
+  // The loop's cursors sort the overlays in place, so this thread keeps an order of its own. A copy
+  // of the entries would double the memory of a large delete.
+  if (sorted_active_.empty() && overlays_.active != nullptr) {
+    sorted_active_ = overlays_.active->Sorted();
+  }
+  if (sorted_frozen_.empty() && overlays_.frozen != nullptr) {
+    sorted_frozen_ = overlays_.frozen->Sorted();
   }
   if (!status_.ok()) {
     return;
   }
-  const StateLayers layers{
-      .active = overlays_.active.get(), .frozen = overlays_.frozen.get(), .snapshot = snapshot_};
+  const StateLayers layers{.active = overlays_.active.get(),
+                           .frozen = overlays_.frozen.get(),
+                           .mark = overlays_.mark,
+                           .snapshot = snapshot_,
+                           .sorted_active = &sorted_active_,
+                           .sorted_frozen = &sorted_frozen_};
   std::string resume_key;
   if (const rocksdb::Status read = ScanLayers(db_, layers, from, to, visit, {}, &resume_key);
       !read.ok()) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/common/status.h"
 #include "core/kv/table.h"
@@ -22,6 +23,7 @@ class FrozenState final : public kv::TableView {
     std::shared_ptr<const Overlay> frozen = nullptr;
     std::uint64_t generation = 0;                 ///< See generation().
     std::shared_ptr<const void> token = nullptr;  ///< Lets the state detect that a view exists.
+    bool is_full = false;                         ///< See is_full().
   };
   /// Takes a snapshot of `db`, which must outlive this object.
   FrozenState(rocksdb::DB* db, Overlays overlays);
@@ -31,6 +33,8 @@ class FrozenState final : public kv::TableView {
 
   /// Returns the State::generation() from which this view may be scanned.
   [[nodiscard]] std::uint64_t generation() const { return overlays_.generation; }
+  /// Returns true if the active overlay was due to be frozen. It may then have any size.
+  [[nodiscard]] bool is_full() const { return overlays_.is_full; }
 
   /// Copies a part of the active overlay. Call it on the thread that uses the state. Returns true
   /// when the copy is complete; the view may then be scanned at any generation.
@@ -44,10 +48,11 @@ class FrozenState final : public kv::TableView {
  private:
   rocksdb::DB* db_;
   const rocksdb::Snapshot* snapshot_;
-  mutable Overlays overlays_;
+  Overlays overlays_;
   std::shared_ptr<Overlay> copy_ = std::make_shared<Overlay>();  // Built by CopyStep.
   std::size_t copied_shards_ = 0;
-  mutable bool has_own_copies_ = false;
+  mutable std::vector<const Overlay::Entry*> sorted_active_;
+  mutable std::vector<const Overlay::Entry*> sorted_frozen_;
   mutable Status status_;
 };
 

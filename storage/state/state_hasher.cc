@@ -20,7 +20,11 @@ std::optional<Result<std::uint64_t>> StateHasher::Poll() {
   if (worker_.started()) {
     return worker_.IsBusy() ? std::nullopt : digest_;
   }
-  if (frozen_->CopyStep()) {
+  // A full overlay may hold a large delete. It is frozen soon anyway, and then needs no copy.
+  if (frozen_->is_full()) {
+    (void)state_->WriteUpTo(frozen_->generation());
+  }
+  if (frozen_->is_full() ? state_->generation() >= frozen_->generation() : frozen_->CopyStep()) {
     if (!worker_.Start()) {
       return Status::Other("the system refuses another thread.");
     }

@@ -18,7 +18,7 @@ namespace cairn::storage {
 class StateHasher {
  public:
   /// Captures the state, which must outlive this object. Requires: no block is half applied.
-  explicit StateHasher(State* state) : frozen_(state->Capture()) {}
+  explicit StateHasher(State* state) : state_(state), frozen_(state->Capture()) {}
   /// Stops the thread, and waits for it.
   ~StateHasher() { stop_.set_value(); }
   StateHasher(const StateHasher&) = delete;
@@ -27,7 +27,7 @@ class StateHasher {
   /// Advances the work without blocking; call it on the thread that uses the state. Returns nothing
   /// until the work ends, then the digest or an error (kIntegrity if the state is damaged).
   [[nodiscard]] std::optional<Result<std::uint64_t>> Poll();
-  /// Returns true while Poll is still copying the active overlay, and so should be called often.
+  /// Returns true until the active overlay is copied or frozen, so that Poll is called often.
   [[nodiscard]] bool is_copying() const { return !worker_.started(); }
   /// Returns the bytes hashed so far.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
@@ -35,6 +35,7 @@ class StateHasher {
  private:
   void Run();
 
+  State* const state_;
   std::unique_ptr<FrozenState> frozen_;  // Owned by the thread once it runs.
   std::optional<Result<std::uint64_t>> digest_;
   std::atomic<std::uint64_t> bytes_ = 0;

@@ -143,8 +143,8 @@ rocksdb::Status ScanLayers(rocksdb::DB* db, const StateLayers& layers, std::stri
                            std::string_view to, const kv::TableView::Visit& visit,
                            const kv::TableView::Some& how, std::string* resume_key) {
   StateDbCursor stored(db, layers.snapshot, from, to, how.most_erased);
-  Overlay::Cursor active(layers.active, from, to, layers.mark);
-  Overlay::Cursor frozen(layers.frozen, from, to);
+  Overlay::Cursor active(layers.active, from, to, layers.mark, layers.sorted_active);
+  Overlay::Cursor frozen(layers.frozen, from, to, Overlay::Cursor::kLatest, layers.sorted_frozen);
   std::size_t tombstones = 0;  // Tombstones skipped in the overlays.
   // RocksDB's tombstones count only once the scan reaches the entry after them. If it stopped at an
   // overlay's key among them, the next scan would skip them again for each such key.

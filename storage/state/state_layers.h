@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "rocksdb/db.h"
 #include "storage/state/state_overlay.h"
@@ -19,6 +20,9 @@ struct StateLayers {
   /// The tallies of `snapshot`, or null. They may include the frozen overlay or not, because a scan
   /// ignores each tally whose range contains a key of an overlay.
   const Tallies* tallies = nullptr;
+  /// The results of Overlay::Sorted. A scan on another thread than the state's must set them.
+  const std::vector<const Overlay::Entry*>* sorted_active = nullptr;
+  const std::vector<const Overlay::Entry*>* sorted_frozen = nullptr;
 };
 
 [[nodiscard]] std::optional<std::string> CopyOptionalValue(std::optional<std::string_view> value);

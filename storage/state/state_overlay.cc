@@ -263,15 +263,6 @@ std::vector<const Overlay::Entry*> Overlay::Sorted() const {
   return sorted;
 }
 
-std::unique_ptr<Overlay> Overlay::CopyAt(Mark mark) const {
-  auto copy = std::make_unique<Overlay>(/*sort_eagerly=*/true);
-  for (const Entry* const latest : Sorted()) {
-    copy->EnqueueCopy(AtMark(latest, mark));
-  }
-  copy->ApplyPending();
-  return copy;
-}
-
 void Overlay::CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const {
   for (const Bucket& bucket : shards_.at(shard).buckets) {
     copy->EnqueueCopy(AtMark(bucket.entry, mark));
@@ -308,24 +299,21 @@ void Overlay::SortBatch() const {
 }
 
 Overlay::Cursor::Cursor(const Overlay* overlay, std::string_view from, std::string_view to,
-                        Mark mark)
+                        Mark mark, const std::vector<const Entry*>* sorted)
     : overlay_(overlay), mark_(mark) {
   if (overlay == nullptr) {
     return;
   }
   CAIRN_CHECK(overlay->pending_.empty(), "an overlay is read when its changes are made");
+  if (sorted != nullptr) {
+    AddSpan(*sorted, from, to);
+    SeekVisible();
+    return;
+  }
   overlay->was_scanned_ = true;
   overlay->SortBatch();
-  const auto key = [](const Entry* entry) { return entry->key(); };
   for (const Run& run : overlay->runs_) {
-    if (run.back()->key() < from || (!to.empty() && run.front()->key() >= to)) {
-      continue;
-    }
-    const auto begin = std::ranges::lower_bound(run, from, {}, key);
-    const auto end = to.empty() ? run.end() : std::ranges::lower_bound(run, to, {}, key);
-    if (begin < end) {
-      spans_.emplace_back(begin, end);
-    }
+    AddSpan(run, from, to);
   }
   for (const Entry* entry : overlay->unsorted_) {
     if (entry->key() >= from && (to.empty() || entry->key() < to)) {
@@ -335,6 +323,19 @@ Overlay::Cursor::Cursor(const Overlay* overlay, std::string_view from, std::stri
   std::ranges::make_heap(unsorted_entries_, OverlayEntryGreater{});
   std::ranges::make_heap(spans_, OverlayEntryGreater{});
   SeekVisible();
+}
+
+/// Adds the entries of a sorted run that are in the range.
+void Overlay::Cursor::AddSpan(Span run, std::string_view from, std::string_view to) {
+  if (run.empty() || run.back()->key() < from || (!to.empty() && run.front()->key() >= to)) {
+    return;
+  }
+  const auto key = [](const Entry* entry) { return entry->key(); };
+  const auto begin = std::ranges::lower_bound(run, from, {}, key);
+  const auto end = to.empty() ? run.end() : std::ranges::lower_bound(run, to, {}, key);
+  if (begin < end) {
+    spans_.emplace_back(begin, end);
+  }
 }
 
 const Overlay::Entry* Overlay::Cursor::Peek() const {

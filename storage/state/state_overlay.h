@@ -79,13 +79,11 @@ class Overlay {
 
   /// Returns the key's entry, or null. The pointer is valid until the next change.
   [[nodiscard]] const Entry* Find(std::string_view key) const;
-  /// Returns all entries, sorted by key.
+  /// Returns all entries, sorted by key. It may run concurrently with a cursor on another thread, as
+  /// long as the overlay does not change.
   [[nodiscard]] std::vector<const Entry*> Sorted() const;
   /// Returns the entries of one shard, unordered. A key is in the same shard of every overlay.
   [[nodiscard]] std::vector<const Entry*> ShardEntries(std::size_t shard) const;
-  /// Returns a copy of the entries as they were at the mark. Like Sorted, it may run concurrently
-  /// with a cursor on another thread, as long as the overlay does not change.
-  [[nodiscard]] std::unique_ptr<Overlay> CopyAt(Mark mark) const;
   /// Adds one shard's entries, as they were at the mark, to `copy`. Does not require ApplyPending.
   void CopyShardAt(std::size_t shard, Mark mark, Overlay* copy) const;
 
@@ -104,7 +102,9 @@ class Overlay {
   class Cursor {
    public:
     static constexpr Mark kLatest = ~Mark{0};
-    Cursor(const Overlay* overlay, std::string_view from, std::string_view to, Mark mark = kLatest);
+    /// If `sorted` is the result of Sorted, the cursor sorts nothing, so any thread may use it.
+    Cursor(const Overlay* overlay, std::string_view from, std::string_view to, Mark mark = kLatest,
+           const std::vector<const Entry*>* sorted = nullptr);
 
     /// Returns null at the end.
     [[nodiscard]] const Entry* current() const { return current_; }
@@ -115,6 +115,7 @@ class Overlay {
 
    private:
     using Span = std::span<const Entry* const>;
+    void AddSpan(Span run, std::string_view from, std::string_view to);
     [[nodiscard]] const Entry* Peek() const;
     void SeekVisible();
     void Pop();

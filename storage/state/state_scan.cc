@@ -109,8 +109,10 @@ std::unique_ptr<const kv::TableView> State::Snapshot() {
 
 std::unique_ptr<FrozenState> State::Capture() {
   CAIRN_CHECK(!impl_->in_block, "a snapshot has whole blocks");
-  FrozenState::Overlays overlays{
-      .frozen = impl_->frozen, .generation = GenerationOfPresent(), .token = impl_->capture_token};
+  FrozenState::Overlays overlays{.frozen = impl_->frozen,
+                                 .generation = GenerationOfPresent(),
+                                 .token = impl_->capture_token,
+                                 .is_full = impl_->is_backlogged};
   impl_->KeepWritten(0);
   if (!impl_->active->empty()) {
     overlays.active = impl_->active;

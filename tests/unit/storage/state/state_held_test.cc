@@ -1,11 +1,15 @@
 // The state while its writer is held.
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 
+#include "core/kv/digests.h"
+#include "storage/state/state_hasher.h"
 #include "tests/unit/storage/state/state_life.h"
 
 namespace cairn::storage {
@@ -136,6 +140,58 @@ TEST(StateCrashTest, TheLoopReadsAndAppliesWhileTheWriterIsHeldAtAnyChangeOfTheD
     for (int change = 0; change < changes; ++change) {
       UseWhileHeldAt(change, value_bytes);
     }
+  }
+}
+
+std::size_t AllocatedBytes() {
+  const struct mallinfo2 heap = mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
+
+// The delete's overlay is frozen, or is still active because the writer has an earlier one.
+TEST(StateMemoryTest, AComparisonDoesNotCopyALargeDelete) {
+  constexpr std::size_t kDeletedKeys = 30'000;
+  const std::string prefix(1000, 'x');
+  for (const bool is_frozen : {true, false}) {
+    SCOPED_TRACE(is_frozen);
+    const TempDirectory dir;
+    StateLife life(dir.path());
+    life.Open({.overlay_bytes = 50'000});
+    State& state = life.state();
+    Gate gate(0);
+    life.disk().BeforeEach([&gate](const std::string& operation) {
+      if (!operation.starts_with("delete MANIFEST")) {
+        gate.Pass();
+      }
+    });
+    Fill(&state, 1000);
+    if (!is_frozen) {
+      state.EndBlock();
+    }
+    for (std::size_t key = 0; key < kDeletedKeys; ++key) {
+      state.Erase("x" + std::to_string(key) + prefix);
+    }
+    state.EndBlock();
+    gate.WaitForSomebody();
+    const std::optional<std::uint64_t> expected =
+        kv::DigestState(state, [](std::size_t /*bytes*/) { return true; });
+
+    const std::size_t before = AllocatedBytes();
+    std::size_t peak = before;
+    std::optional<Result<std::uint64_t>> digest;
+    StateHasher hasher(&state);
+    for (int polls = 0; !(digest = hasher.Poll()); ++polls) {
+      if (is_frozen || polls < 1000) {
+        peak = std::max(peak, AllocatedBytes());
+      } else {
+        gate.Open();
+      }
+    }
+    gate.Open();
+    EXPECT_TRUE(state.Flush().ok());
+    life.disk().BeforeEach({});
+    EXPECT_EQ(digest->value(), expected);
+    EXPECT_LT(peak - before, kDeletedKeys * prefix.size() / 4);
   }
 }
 
