@@ -88,7 +88,7 @@ class StateComparison(ProcessTest):
         wait_until("the states are equal", lambda: cluster.cairn("verify", "--cluster").code == 0)
         self.assertEqual(self.rebuilds(), [1, 1, 1])
         pruned = cluster.cairn("prune", "--yes")
-        self.assertEqual(pruned.code, 0, pruned)
+        self.assertEqual(pruned.code, 8, pruned)  # The quarantined states keep pruned values.
         for node_id in (1, 2, 3):
             self.assertEqual(cluster.get("color", "--stale", "--node", str(node_id)), b"green")
 
