@@ -78,6 +78,14 @@ groups:
           action: Stop it, and take it out of the cluster files and of the targets of this job.
           runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#a-change-of-members-does-not-finish
 
+      - alert: CairnFilesLost
+        expr: cairn_files_lost == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not vote, because its files were deleted, moved or replaced."
+          action: "Do not stop the node yet. Put the files back, or run `cairn backup`."
+          runbook_url: file:///usr/share/doc/cairn/docs/operate/troubleshooting.md#files-are-lost
+
       - alert: CairnDiskFull
         expr: cairn_disk_full == 1
         labels: {severity: critical}

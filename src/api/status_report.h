@@ -155,6 +155,8 @@ enum class NoteCode : std::uint8_t {
   kNoClusterKey = 15,      ///< A joining node gets no vote, because of this voter's cluster file.
   kCheckpointFailed = 16,  ///< The node could not write the pending checkpoint.
   kStatesDiffer = 17,      ///< The comparison of states has found a difference that still lasts.
+  kLostFiles =
+      18,  ///< Files of the data directory have lost their names, so the node does not vote.
 };
 
 /// The value is the text of the note, except for the three codes about pruned values, where it lists files.

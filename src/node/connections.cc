@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "storage/files/tracked_files.h"
+
 namespace cairn::node {
 namespace {
 
@@ -21,8 +23,8 @@ constexpr std::size_t kMaxHttpConnections = 10 * 1024;
 
 ConnectionLimits ComputeConnectionLimits(const config::NodeAddress& address,
                                          std::size_t file_limit) {
-  std::size_t left =
-      std::max(file_limit, kReservedDescriptors + kMinPortDescriptors) - kReservedDescriptors;
+  const std::size_t reserved = kReservedDescriptors + storage::DescriptorsForTracking(file_limit);
+  std::size_t left = std::max(file_limit, reserved + kMinPortDescriptors) - reserved;
   const auto take = [&left](std::size_t part, std::size_t limit) {
     const std::size_t taken = std::min(part, limit);
     left -= taken;

@@ -120,7 +120,7 @@ Driver::Hooks Node::DriverHooks() {
 }
 
 void Node::OnCommit(const replica::LedgerWrite& write, Micros took) {
-  monitors_.storage().RecordSync(took);
+  monitors_.storage().OnCommit(took);
   trace_.OnSync(write, took);
   metrics_->RecordSync(took);
   for (const BlockPtr& block : write.blocks) {
@@ -223,7 +223,8 @@ void Node::Tick() {
     replica_.NoteRemoved(removed);
     removal_slot_ = removed;
   }
-  const api::ReplicaStatus status = replica_.Report();
+  api::ReplicaStatus status = replica_.Report();
+  monitors_.storage().AddLoss(&status);
   events_.Poll(status, replica_now_);
   monitors_.PollClock(status, last_turn_);
   signer_.Tick();
@@ -233,7 +234,9 @@ void Node::Tick() {
   ReportRejectedSenders(&replica_, peers_.get());
   replica_.transfer().HoldBase(service_.backups().IsHoldingBase(last_turn_));
   const engine::IndexManager& index = service_.calls().index();
-  checkpointer_.Poll(last_turn_, index.IsReclaiming(), index.HighestBase());
+  if (!replica_.has_stopped_voting()) {
+    checkpointer_.Poll(last_turn_, index.IsReclaiming(), index.HighestBase());
+  }
   monitors_.storage().Poll(last_turn_, driver_.stops().full_disk(), checkpointer_.ExtraReserve());
 }
 

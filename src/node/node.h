@@ -48,6 +48,8 @@ class Node {
   }
   /// Returns true if an injected fault has wiped the data directory.
   [[nodiscard]] bool is_wiped() const { return driver_.stops().wipe_requested(); }
+  /// Returns true if the restart is for lost files (storage/files/tracked_files.h).
+  [[nodiscard]] bool has_lost_files() const { return replica_.has_stopped_voting(); }
   /// Returns why the replica has stopped, if it has.
   [[nodiscard]] const auto& exit_reason() const { return replica_.exit_reason(); }
   /// Returns true if the replica has stopped to install a new base, and not because of damage.

@@ -21,6 +21,7 @@ constexpr Micros kMetricsInterval = kSecond;
 api::StatusReport Node::Report() const {
   api::StatusReport report;
   report.replica = replica_.Report();
+  monitors_.storage().AddLoss(&report.replica);
   service_.backups().AddToReport(&report);
   report.incarnation = durable_->directory.identity().incarnation;
   report.formed = formed_;
@@ -62,6 +63,9 @@ api::StatusReport Node::Report() const {
 
 void Node::AddNotes(api::StatusReport* report) const {
   driver_.stops().AddNotes(report);
+  if (const std::string& loss = monitors_.storage().loss(); !loss.empty()) {
+    report->AddNote(api::NoteCode::kLostFiles, loss);
+  }
   std::vector<std::string>& notes = report->notes;
   if (const Scrub& scrub = monitors_.storage().scrub(); scrub.passes() == 0) {
     notes.push_back(fmt::format("verifies the blocks from before its start: {} of {}",

@@ -10,6 +10,7 @@
 #include "core/replica/transfer/file_fetch.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/files/files.h"
+#include "storage/files/tracked_files.h"
 
 namespace cairn::storage {
 
@@ -158,8 +159,10 @@ Status CheckpointStore::Discard(Slot slot) {
   }
   const std::string& path = discarded_files_.emplace_back(std::move(entry.mapped().file))->path();
   // No sync is needed: if a power loss brings the file back, the node discards it again.
-  return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Status::Ok()
-                                                        : SystemError("delete", path, errno);
+  return ChangeName(path, "", [&] {
+    return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Status::Ok()
+                                                          : SystemError("delete", path, errno);
+  });
 }
 
 void CheckpointStore::OnBaseMoved(File previous) {

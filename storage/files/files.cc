@@ -11,6 +11,9 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
+#include "storage/files/tracked_files.h"
+
 namespace cairn::storage {
 namespace {
 
@@ -105,6 +108,7 @@ Result<bool> Exists(const std::string& path) {
 }
 
 Status MakeDirectories(const std::string& path) {
+  CAIRN_RETURN_IF_ERROR(CheckDirectoryInPlace(path));
   struct stat info{};
   if (::stat(path.c_str(), &info) == 0) {
     return S_ISDIR(info.st_mode)
@@ -241,9 +245,11 @@ Status CutFile(const std::string& path, std::size_t bytes) {
 }
 
 Status MoveDurably(const std::string& from, const std::string& to) {
-  if (::rename(from.c_str(), to.c_str()) != 0) {
-    return SystemError("move " + from + " to", to, errno, "Check the disk and start again.");
-  }
+  CAIRN_RETURN_IF_ERROR(ChangeName(from, to, [&] {
+    return ::rename(from.c_str(), to.c_str()) == 0
+               ? Status::Ok()
+               : SystemError("move " + from + " to", to, errno, "Check the disk and start again.");
+  }));
   // Sync the directory of the new name first: a crash in between leaves both names or one, never
   // none.
   const std::string to_parent = std::filesystem::path(to).parent_path().string();
@@ -253,10 +259,12 @@ Status MoveDurably(const std::string& from, const std::string& to) {
 }
 
 Status DeleteDurably(const std::string& path) {
-  if (::unlink(path.c_str()) != 0) {
-    return errno == ENOENT ? Status::Ok() : SystemError("delete", path, errno);
-  }
-  return SyncDirectory(std::filesystem::path(path).parent_path().string());
+  return ChangeName(path, "", [&] {
+    if (::unlink(path.c_str()) != 0) {
+      return errno == ENOENT ? Status::Ok() : SystemError("delete", path, errno);
+    }
+    return SyncDirectory(std::filesystem::path(path).parent_path().string());
+  });
 }
 
 Status DeleteTree(const std::string& path) {
@@ -313,10 +321,11 @@ std::string TemporaryName(const std::string& path) { return path + ".tmp"; }
 
 Status ReplaceFile(const std::string& path, std::string_view content) {
   const std::string temporary = TemporaryName(path);
-  if (::unlink(temporary.c_str()) != 0 && errno != ENOENT) {
-    return SystemError("delete", temporary, errno);
-  }
-  return StatusOfFileError(system::ReplaceFile(path, temporary, content));
+  return ChangeName("", path, [&] {
+    return ::unlink(temporary.c_str()) != 0 && errno != ENOENT
+               ? SystemError("delete", temporary, errno)
+               : StatusOfFileError(system::ReplaceFile(path, temporary, content));
+  });
 }
 
 }  // namespace cairn::storage

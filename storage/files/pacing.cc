@@ -17,6 +17,7 @@
 #include "base/system/clock.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
+#include "storage/files/tracked_files.h"
 
 namespace cairn::storage {
 namespace {
@@ -45,11 +46,27 @@ bool IsOnlyDescriptor(const FileDescriptor& file) {
          ::fcntl(file.get(), F_SETLEASE, F_UNLCK) == 0;
 }
 
+rocksdb::IOStatus ChangeRocksName(const std::string& from, const std::string& to,
+                                  const std::function<rocksdb::IOStatus()>& change) {
+  rocksdb::IOStatus result;
+  const Status status = ChangeName(from, to, [&] {
+    result = change();
+    return result.ok() ? Status::Ok() : Status::Other(result.ToString());
+  });
+  return result.ok() && !status.ok() ? rocksdb::IOStatus::IOError(status.message()) : result;
+}
+
 class PacedFile final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   using FSWritableFileOwnerWrapper::Append;
   using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
   using FSWritableFileOwnerWrapper::PositionedAppend;
+
+  rocksdb::IOStatus Close(const rocksdb::IOOptions& options,
+                          rocksdb::IODebugContext* context) override {
+    AwaitUnfrozen();  // The manifest must not list a table that was restored before it was complete.
+    return target()->Close(options, context);
+  }
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* context) override {
@@ -78,7 +95,8 @@ class PacedFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
                                     rocksdb::IODebugContext* context) override {
-    rocksdb::IOStatus status = target()->NewWritableFile(path, options, result, context);
+    rocksdb::IOStatus status = ChangeRocksName(
+        "", path, [&] { return target()->NewWritableFile(path, options, result, context); });
     if (status.ok() && (path.ends_with(".sst") || path.ends_with(".blob"))) {
       *result = std::make_unique<PacedFile>(std::move(*result));
     }
@@ -87,7 +105,24 @@ class PacedFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus DeleteFile(const std::string& path, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* context) override {
     const GradualDeletion gradual(path);
-    return target()->DeleteFile(path, options, context);
+    return ChangeRocksName(path, "", [&] { return target()->DeleteFile(path, options, context); });
+  }
+  rocksdb::IOStatus RenameFile(const std::string& from, const std::string& to,
+                               const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* context) override {
+    return ChangeRocksName(from, to,
+                           [&] { return target()->RenameFile(from, to, options, context); });
+  }
+  rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
+                             const rocksdb::IOOptions& options,
+                             rocksdb::IODebugContext* context) override {
+    return ChangeRocksName("", to, [&] { return target()->LinkFile(from, to, options, context); });
+  }
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
+                                        const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
+                                        rocksdb::IODebugContext* context) override {
+    return target()->NewRandomAccessFile(PathOfHeldFile(path), options, result, context);
   }
 };
 

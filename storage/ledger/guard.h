@@ -38,7 +38,7 @@ struct GuardRecord {
   std::uint64_t commits = 0;
   replica::LedgerHead head;
   std::optional<HeadRecord> copy = {};  ///< The whole head, with these commits and registers.
-  /// Written by a start, which has moved the ledger's log to a table: that table has this head.
+  /// Written by a start or a stop, which moves the ledger's log to a table with this head.
   bool at_start = false;
 
   friend bool operator==(const GuardRecord&, const GuardRecord&) = default;

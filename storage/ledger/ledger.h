@@ -166,6 +166,9 @@ class Ledger {
   /// become durable only when it is turned on again. On any error the process ends.
   void SetLogging(bool is_logging);
 
+  /// Writes all commits to tables, so that no log is needed. Requires: no commit follows.
+  Status FlushForStop();
+
   /// The block at the slot, decoded and verified. NotFound above the tip; Integrity (naming slot
   /// and file) if the block is missing, does not verify or belongs to another slot; Other if the
   /// disk can't be read. A pruned block comes from SetKeptBlocks, whose errors are not damage of the

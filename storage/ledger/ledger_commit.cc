@@ -4,6 +4,7 @@
 #include "base/common/fatal.h"
 #include "storage/files/background_work.h"
 #include "storage/files/left_open.h"
+#include "storage/files/lost_files.h"
 #include "storage/files/rocks.h"
 #include "storage/ledger/ledger_impl.h"
 #include "storage/ledger/salvage_mark.h"
@@ -103,6 +104,7 @@ Ledger::Impl::~Impl() {
 }
 
 void Ledger::Impl::Stop(const std::string& what, bool damage) const {
+  (void)RestoreLostFiles();  // A lost folder may be the cause, and the exit would free its files.
   std::string text = what + " " + kCommitStopNotice;
   if (damage) {
     const Status marked = MarkForSalvage(directory, what);

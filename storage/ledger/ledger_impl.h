@@ -119,6 +119,7 @@ struct Ledger::Impl {
   [[nodiscard]] bool RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) const;
   /// Begins a new table if the write jumps between the tip and an old hole.
   void SeparateOldRepairs(const replica::LedgerWrite& write);
+  rocksdb::Status Flush(const rocksdb::FlushOptions& options);
   void FlushOrStop(const rocksdb::FlushOptions& options);
 
   // storage/migration

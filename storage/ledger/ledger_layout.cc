@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/common/return_if_error.h"
 #include "storage/ledger/ledger_impl.h"
 
 namespace cairn::storage {
@@ -21,7 +22,7 @@ bool Ledger::Impl::RepairsFarFrom(const replica::LedgerWrite& write, Slot slot) 
 }
 
 // The flush precedes a write and never follows one, because salvage takes an empty log to mean that
-// nothing was committed since startup.
+// nothing was committed since the last start or stop.
 void Ledger::Impl::SeparateOldRepairs(const replica::LedgerWrite& write) {
   if (RepairsFarFrom(write, old_repair.value_or(record.head.tip)) && write.blocks.empty()) {
     old_repair = write.repaired.back()->slot();
@@ -36,13 +37,26 @@ void Ledger::Impl::SeparateOldRepairs(const replica::LedgerWrite& write) {
   FlushOrStop(in_background);
 }
 
-void Ledger::Impl::FlushOrStop(const rocksdb::FlushOptions& options) {
+rocksdb::Status Ledger::Impl::Flush(const rocksdb::FlushOptions& options) {
   std::vector<rocksdb::ColumnFamilyHandle*> handles(families.size());
   std::ranges::transform(families, handles.begin(),
                          [](const auto& family) { return family.get(); });
-  if (const rocksdb::Status status = db->Flush(options, handles); !status.ok()) {
+  return db->Flush(options, handles);
+}
+
+void Ledger::Impl::FlushOrStop(const rocksdb::FlushOptions& options) {
+  if (const rocksdb::Status status = Flush(options); !status.ok()) {
     StopCommit(status);
   }
+}
+
+Status Ledger::FlushForStop() {
+  FinishCommit();
+  CAIRN_RETURN_IF_ERROR(impl_->guard->AfterStart(impl_->record));
+  const rocksdb::Status status = impl_->Flush({});
+  return status.ok() ? Status::Ok()
+                     : Status::Other("could not flush " + impl_->path + ": RocksDB says \"" +
+                                     status.ToString() + "\". Keep its logs, and check the disk.");
 }
 
 }  // namespace cairn::storage

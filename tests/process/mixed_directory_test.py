@@ -22,11 +22,11 @@ class MixedDirectory(ProcessTest):
         self.data = cluster[1].data
         for number in range(10):
             cluster.put("color", str(number))
-        cluster.stop()
+        cluster.kill()
         self.first_log = newest(self.data / "ledger", "*.log").read_bytes()
         cluster.start()
         cluster.put("color", "green")
-        cluster.stop()
+        cluster.kill()
         self.old = self.data.rename(cluster.directory / "old")
         done = cluster.cairn("recover", self.old, "--out", cluster.directory / "new",
                              "--cluster-name", cluster.name)

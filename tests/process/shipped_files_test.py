@@ -28,6 +28,7 @@ FAULTS = {
     "CairnNodeDoesNotJoin": {'cairn_members{role="joining"}': "1"},
     "CairnRemovedNodeRuns": {"cairn_is_removed": "1", "cairn_ready": "0",
                              'cairn_members{role="joining"}': "1"},
+    "CairnFilesLost": {"cairn_files_lost": "1"},
     "CairnDiskFull": {"cairn_disk_full": "1"},
     "CairnClockSkew": {"cairn_clock_skew_seconds": "-60"},
     "CairnDiskNearlyFull": {"cairn_disk_free_bytes": "1000000000"},

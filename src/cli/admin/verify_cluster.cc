@@ -42,6 +42,10 @@ class ClusterVerifier {
                                   report.reason);
       verdict_.nodes.push_back(std::move(node));
       if (report.report) {
+        if (const auto lost = report.report->coded_notes.find(api::NoteCode::kLostFiles);
+            lost != report.report->coded_notes.end()) {
+          verdict_.nodes.back().problem = Status::Integrity(lost->second);
+        }
         RecordLostProofs(report.report->coded_notes);
         eras_[report.node] = report.report->era;
       }

@@ -171,6 +171,7 @@ void DevNodes::Run(NodeId node) {
   const std::lock_guard lock(mutex_);
   ::close(std::exchange(children_[node], {}).input);
   exited_[node] = last_line.empty() ? DescribeWaitStatus(status) : last_line;
+  wait_status_[node] = status;
   --thread_count_;
   changed_.notify_all();
 }
@@ -227,7 +228,10 @@ bool DevNodes::StopIfRunning(NodeId node, int signal) {
 
 Status DevNodes::StopNode(NodeId node, int signal) {
   if (StopIfRunning(node, signal)) {
-    return Status::Ok();
+    const std::lock_guard lock(mutex_);
+    const int status = wait_status_[node];
+    return WIFEXITED(status) && WEXITSTATUS(status) != 0 ? Status::Other(exited_[node])
+                                                         : Status::Ok();
   }
   const Result<config::Cluster> file = LoadFileWithNode(node);
   const std::string id = std::to_string(node);

@@ -66,6 +66,7 @@ class DevNodes {
   std::condition_variable changed_;
   std::map<NodeId, Child> children_;
   std::map<NodeId, std::string> exited_;
+  std::map<NodeId, int> wait_status_;  // Of each node's last process.
   std::size_t thread_count_ = 0;
   bool is_stopping_ = false;
 };

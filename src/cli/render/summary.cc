@@ -220,10 +220,11 @@ void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* s
   }
 }
 
-/// Fails the summary if the node has found that another node's state, history or chain differs.
+/// Fails the summary if the node has lost files, or another node's state, history or chain differs.
 void CheckDivergence(const api::StatusReport& report, Summary* summary) {
   for (const auto& [code, note] : report.coded_notes) {
-    if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer) {
+    if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer ||
+        code == api::NoteCode::kLostFiles) {
       summary->problem = Status::Integrity(note);
     }
   }

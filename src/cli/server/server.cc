@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/fatal.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/log_context.h"
@@ -41,6 +42,9 @@
 #include "node/node.h"
 #include "node/start/restart.h"
 #include "node/start/start_up.h"
+#include "storage/files/files.h"
+#include "storage/files/lost_files.h"
+#include "storage/files/tracked_files.h"
 
 namespace cairn::cli {
 namespace {
@@ -317,6 +321,7 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
   const StartupSignalHandler signal_handler(signals, manager);
   const std::string directory =
       args.data.empty() ? config::DefaultDataDirectory(cluster, args.id) : args.data;
+  storage::TrackDirectory(storage::AbsolutePath(directory), [manager] { manager->PingWatchdog(); });
   ProgressBar bar;
   JoinFileMonitor monitor(args, cluster);
   return start::StartUp(directory, cluster, args.id,
@@ -421,7 +426,7 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
 
 [[noreturn]] void RestartServer(const node::Node& node, const std::string& why) {
   terminal::RestoreTerminal();
-  if (node.has_new_base()) {
+  if (node.has_new_base() || node.has_lost_files()) {
     start::RestartAfterProgress(why);
   }
   if (node.is_wiped()) {
@@ -438,6 +443,17 @@ void DrainNode(node::Node* node, Signals& signals) {
   for (bool forced = false; !forced && !node->IsShutdownDone() && !node->restart_reason();) {
     forced = node->RunOnce({signals.fd()}) && signals.TakeStop();
   }
+}
+
+/// Ends the process without closing its databases, which must write nothing more.
+[[noreturn]] void RestoreFilesAndExit() {
+  const Status restored = storage::RestoreLostFiles();
+  terminal::RestoreTerminal();
+  if (!restored.ok()) {
+    StopNow(Status::Integrity("this node stops without its lost files, which it can't restore: " +
+                              restored.message()));
+  }
+  ::_exit(0);
 }
 
 void WarnIfOldClusterVersion(const ServerArgs& args) {
@@ -509,15 +525,21 @@ int RunServer(const ServerArgs& args) {
   DrainNode(node->get(), signals);
   if (const auto& why = node.value()->restart_reason()) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
-    terminal::RestoreTerminal();
-    ::_exit(0);  // The node has abandoned its data, so nothing may be written.
+    RestoreFilesAndExit();
   }
   {
     // Close the ports before the flush, so that no client waits on a port that nobody serves.
     const std::unique_ptr<node::Node> closed = std::move(node).value();
   }
+  Status flushed = storage::IsLost(durable.directory.Sub("ledger"))
+                       ? Status::Ok()
+                       : durable.ledger->FlushForStop();
+  if (const std::string lost = storage::FindLostFile(); !lost.empty()) {
+    spdlog::warn("stops, and saves its data after the loss of {}", lost);
+    RestoreFilesAndExit();
+  }
   spdlog::info("stops cleanly");
-  const Status flushed = durable.state->Flush();
+  flushed = flushed.ok() ? durable.state->Flush() : flushed;
   terminal::RestoreTerminal();
   return flushed.ok() ? 0 : PrintServerError(flushed);
 }

@@ -41,7 +41,7 @@ void Replica::OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Hea
   if (!heartbeat.behind_blocks) {
     core_.election.OnHeartbeat(from, incarnation, heartbeat, core_.now);
   }
-  if (!within || Doubted() || !heartbeat.leading ||
+  if (!within || fencing_.SuspectedBy() != 0 || !heartbeat.leading ||
       heartbeat.promised < core_.acceptor.promised() ||
       !Owns(from, incarnation, heartbeat.promised)) {
     return;

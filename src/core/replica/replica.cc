@@ -192,6 +192,9 @@ void Replica::OnDurable(Effects* effects) {
     idle_from_ = core_.now + (core_.now - *writing_since_);
   }
   writing_since_.reset();
+  if (has_stopped_voting_ && effects->write.needed) {
+    effects->after_sync.clear();
+  }
   if (Ended()) {
     effects->after_sync.clear();
     return;
@@ -351,6 +354,14 @@ void Replica::SetRoom(DiskSpace room) {
   }
 }
 
+void Replica::StopVoting() {
+  has_stopped_voting_ = true;
+  core_.effects.after_sync.clear();
+  SendHeartbeats();  // The followers can sign only the blocks that they know as decided.
+  StepDown();
+  SetRoom(DiskSpace::kExhausted);
+}
+
 // --- roles
 
 bool Replica::IsVoter() const {
@@ -503,24 +514,25 @@ paxos::Heartbeat Replica::Beat() const {
   // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
   // that know no `leaving`, stand at once and do not defer to it.
   const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
-  paxos::Heartbeat beat{.promised = core_.acceptor.promised(),
-                        .leading = core_.leader.has_value(),
-                        .satisfied = was_satisfied_,
-                        .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
-                        .accepted = core_.acceptor.accepted(),
-                        .tip = log.tip(),
-                        .decided = log.decided(),
-                        .full = !disks_.HasFreeSpace(),
-                        .sent = core_.now,
-                        .signer_key = core_.options.signer_key,
-                        .watched = core_.now < watched_until_,
-                        .speaks = core_.options.supported_version,
-                        .version = AdvertisedVersion(core_),
-                        .leaving = handover_.leaving(),
-                        .base = core_.base.slot,
-                        .reserve = !disks_.HasFreeSpace() && !disks_.IsExhausted(),
-                        .kept = heads_.stored_size(),
-                        .wall = core_.wall};
+  paxos::Heartbeat beat{
+      .promised = core_.acceptor.promised(),
+      .leading = core_.leader.has_value(),
+      .satisfied = was_satisfied_,
+      .heard = stands_aside || has_stopped_voting_ ? 0 : core_.election.HeardMask(core_.now),
+      .accepted = core_.acceptor.accepted(),
+      .tip = log.tip(),
+      .decided = log.decided(),
+      .full = !disks_.HasFreeSpace(),
+      .sent = core_.now,
+      .signer_key = core_.options.signer_key,
+      .watched = core_.now < watched_until_,
+      .speaks = core_.options.supported_version,
+      .version = AdvertisedVersion(core_),
+      .leaving = handover_.leaving(),
+      .base = core_.base.slot,
+      .reserve = !disks_.HasFreeSpace() && !disks_.IsExhausted(),
+      .kept = heads_.stored_size(),
+      .wall = core_.wall};
   beat.lacks_cluster_key = core_.lacks_cluster_key;
   transfer_.pruning().FillHeartbeat(&beat);
   return beat;

@@ -120,6 +120,10 @@ class Replica {
   /// Sets what the disk has room for, as last measured. A node whose disk is full keeps its data
   /// and serves reads, but takes no new block, unless too few others have room (MayStoreBlock).
   void SetRoom(DiskSpace room);
+  /// R6: reports that writes are no longer durable, the one in flight included. The replica then
+  /// counts as down, and only signs heads of decided blocks, which a backup needs.
+  void StopVoting();
+  [[nodiscard]] bool has_stopped_voting() const { return has_stopped_voting_; }
   /// Sets whether the ledger's flushes are behind its commits, as last measured.
   void SetFlushBehind(bool is_behind) { disks_.backpressure().SetFlushBehind(is_behind); }
   [[nodiscard]] const Backpressure& backpressure() const { return disks_.backpressure(); }
@@ -256,7 +260,7 @@ class Replica {
   void SendHeartbeats();
   [[nodiscard]] paxos::Heartbeat Beat() const;
   [[nodiscard]] bool IsSatisfied() const;
-  [[nodiscard]] bool Doubted() const { return fencing_.SuspectedBy() != 0; }
+  [[nodiscard]] bool Doubted() const { return has_stopped_voting_ || fencing_.SuspectedBy() != 0; }
 
   // Agreement (agreement.cc).
   void OnHeartbeat(NodeId from, Incarnation incarnation, const paxos::Heartbeat& heartbeat);
@@ -380,6 +384,7 @@ class Replica {
   RetransmitTimer accepted_;
   RetransmitTimer tip_said_;  // behind the blocks, as a leader
   bool was_satisfied_ = false;
+  bool has_stopped_voting_ = false;
 };
 
 }  // namespace cairn::replica

@@ -1,5 +1,6 @@
 #include "node/health/storage_monitor.h"
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <utility>
@@ -8,6 +9,8 @@
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/directory/identity.h"
 #include "storage/directory/open_or_salvage.h"
+#include "storage/files/lost_files.h"
+#include "storage/files/tracked_files.h"
 
 namespace cairn::node {
 namespace {
@@ -16,6 +19,9 @@ using storage::DamagedPart;
 
 /// A read error stays in the status for this long after it last occurred.
 constexpr Micros kReadErrorNoteDuration = 60'000'000;
+constexpr Micros kFileCheckInterval = kSecond / 2;
+/// Checking this many files takes about a millisecond.
+constexpr std::size_t kFilesPerCheck = 512;
 
 }  // namespace
 
@@ -29,6 +35,9 @@ StorageMonitor::StorageMonitor(replica::Replica* replica, DurableState* durable,
       state_(&replica->comparison(), durable->state.get()) {}
 
 void StorageMonitor::Poll(Micros now, bool simulate_full, std::uint64_t extra_reserve) {
+  if (PollFiles(now); !loss_.empty()) {
+    return;
+  }
   const auto warn = [](const std::string& line) { spdlog::warn(line); };
   const replica::DiskSpace space = disk_.CheckFreeSpace(now, extra_reserve);
   replica_->SetRoom(simulate_full    ? replica::DiskSpace::kReserveOnly
@@ -62,6 +71,53 @@ void StorageMonitor::Poll(Micros now, bool simulate_full, std::uint64_t extra_re
   }
 }
 
+void StorageMonitor::OnCommit(Micros took) {
+  disk_.RecordSync(took);
+  NoteLostFile(storage::FindLostCommitFile());
+}
+
+bool StorageMonitor::NoteLostFile(const std::string& path) {
+  if (!path.empty() && loss_.empty()) {
+    replica_->StopVoting();
+    lost_path_ = path;
+    check_files_at_ = 0;
+    loss_ = "FILES LOST: " + path + " was deleted, moved or replaced, so this node does not vote";
+    spdlog::error(loss_);
+  }
+  return !loss_.empty();
+}
+
+void StorageMonitor::PollFiles(Micros now) {
+  if (now < check_files_at_ || replica_->leaving()) {
+    return;  // A stop restores the files itself.
+  }
+  const bool is_lost = NoteLostFile(storage::FindLostFile(kFilesPerCheck));
+  check_files_at_ = now + kFileCheckInterval;
+  // Wait until the losses end, because they may be the beginning of a deliberate wipe.
+  if (const std::size_t count = is_lost ? storage::CountLostFiles() : 0;
+      !is_lost || std::exchange(lost_count_, count) != count) {
+    return;
+  }
+  durable_->ledger->FinishCommit();
+  if (const Status restored = storage::RestoreLostFiles(); restored.ok()) {
+    RequestRestart("has saved its data after the loss of " + lost_path_);
+  } else if (const std::string text = fmt::format(
+                 "FILES LOST: {} was deleted, moved or replaced, and node {} can't restore it: {} "
+                 "It does not vote. Before you stop it, put the files back, or run `cairn backup`",
+                 lost_path_, durable_->directory.identity().node, restored.message());
+             std::exchange(loss_, text) != text) {
+    spdlog::error(loss_);
+  }
+}
+
+void StorageMonitor::AddLoss(api::ReplicaStatus* status) const {
+  if (!loss_.empty()) {
+    status->words = loss_;
+    status->quorum = status->full = false;
+    status->out_of_space.clear();
+  }
+}
+
 void StorageMonitor::OnReadError(const Status& problem, Micros now) {
   if (problem.code() == Code::kIntegrity) {
     OnDamage(DamagedPart::kLedger, problem.message());
@@ -75,6 +131,9 @@ void StorageMonitor::OnReadError(const Status& problem, Micros now) {
 }
 
 void StorageMonitor::OnDamage(DamagedPart part, const std::string& reason, Slot slot) {
+  if (!replica_->exit_reason() && NoteLostFile(storage::FindLostFile())) {
+    return;  // A lost file looks like damage.
+  }
   RequestRestart(storage::HandleDamage(durable_->directory.path(), part, reason, slot).message);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Monitors the storage of a running node: free space, sync latency, corruption, and a state that
-// differs from the quorum's. A running node does not repair its databases. This class records the
+// Monitors the storage of a running node: free space, sync latency, corruption, lost files, and a
+// state that differs from the quorum's. A running node does not repair its databases. This class records the
 // problem in the data directory and requests a restart, and the next start does the repair.
 
 #include <optional>
@@ -25,7 +25,10 @@ class StorageMonitor {
   /// it once per tick. `simulate_full` is set by an injected fault (node/faults/fault_injector.h).
   /// `extra_reserve` is Checkpointer::ExtraReserve.
   void Poll(Micros now, bool simulate_full, std::uint64_t extra_reserve);
-  void RecordSync(Micros took) { disk_.RecordSync(took); }
+  /// Call it before the votes on the commit, which it prevents if the commit went to a lost file.
+  void OnCommit(Micros took);
+  /// Corrects the replica's status if files are lost.
+  void AddLoss(api::ReplicaStatus* status) const;
   /// Handles a failed read. For kIntegrity it requests a restart, which salvages the ledger. Any
   /// other error is logged, and the next scrub pass retries the read.
   void OnReadError(const Status& problem, Micros now);
@@ -49,8 +52,13 @@ class StorageMonitor {
   }
   /// Returns the last read error that was not corruption, for a minute after it occurred.
   [[nodiscard]] const std::optional<std::string>& read_error() const { return read_error_; }
+  /// Describes the lost files; empty if there are none.
+  [[nodiscard]] const std::string& loss() const { return loss_; }
 
  private:
+  /// Stops voting unless `path` is empty. Returns whether any file has been lost.
+  bool NoteLostFile(const std::string& path);
+  void PollFiles(Micros now);
   void OnDamage(storage::DamagedPart part, const std::string& reason, Slot slot = 0);
   /// If `prepared`, the result of preparing the directory, is an error, it replaces `why`.
   void RequestRestart(const std::string& why, const Status& prepared = Status::Ok());
@@ -65,6 +73,10 @@ class StorageMonitor {
   std::optional<std::string> read_error_;
   Micros read_error_at_ = 0;
   std::optional<std::string> restart_reason_;
+  Micros check_files_at_ = 0;
+  std::string lost_path_;                  // The first one that was found.
+  std::optional<std::size_t> lost_count_;  // At the last check.
+  std::string loss_;
 };
 
 }  // namespace cairn::node

@@ -112,6 +112,8 @@ constexpr auto kMetricRows = std::to_array<MetricRow>({
      "Free space on the disk of the data directory."},
     {Metric::kDiskFull, kGauge, "cairn_disk_full",
      "Whether the disk is full: the node takes no new blocks."},
+    {Metric::kFilesLost, kGauge, "cairn_files_lost",
+     "Whether files of its data directory were deleted, moved or replaced: it does not vote."},
     {Metric::kLedgerBytes,
      kGauge,
      "cairn_disk_used_bytes",
@@ -286,6 +288,7 @@ void Metrics::Set(const api::StatusReport& report) {
   Set(Metric::kBackupAge, report.backup_age ? std::max<std::uint64_t>(*report.backup_age, 1) : 0);
   Set(Metric::kBackupSlot, report.backup_slot);
   Set(Metric::kDiskFull, status.full);
+  Set(Metric::kFilesLost, report.coded_notes.contains(api::NoteCode::kLostFiles));
   Set(Metric::kLedgerBytes, report.disk.ledger);
   Set(Metric::kStateBytes, report.disk.state);
   Set(Metric::kVersionsBytes, report.disk.versions);

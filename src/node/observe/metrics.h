@@ -56,6 +56,7 @@ enum class Metric : std::uint8_t {
   kClockSkew,
   kDiskFree,
   kDiskFull,
+  kFilesLost,
   kLedgerBytes,
   kStateBytes,
   kVersionsBytes,

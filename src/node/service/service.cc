@@ -22,6 +22,23 @@ bool ReadsOrWritesKeys(const api::CallBody& call) {
          std::holds_alternative<api::RangeCall>(call);
 }
 
+/// A node that has lost files falls behind, so it offers a head only if no leader can.
+bool IsServedWithoutFiles(const api::CallBody& call, NodeId leader) {
+  return std::holds_alternative<api::HeadCall>(call)
+             ? leader == 0
+             : !ReadsOrWritesKeys(call) && !std::holds_alternative<api::LeaseCall>(call) &&
+                   !std::holds_alternative<api::ManageCall>(call);
+}
+
+/// Returns the greatest slot that the replica or a peer that it hears knows as decided.
+Slot NewestDecidedSlot(const replica::Replica& replica) {
+  Slot slot = replica.acceptor().log().decided();
+  for (NodeId node = 1; node <= kMaxNodes; ++node) {
+    slot = replica.Hears(node) ? std::max(slot, replica.LastOf(node)->decided) : slot;
+  }
+  return slot;
+}
+
 /// Masks the requests in a chain reply that the caller may not see.
 void MaskForCaller(const api::Caller& caller, api::ReplyBody* reply) {
   if (auto* part = std::get_if<api::ChainPart>(reply)) {
@@ -134,6 +151,11 @@ void Service::Handle(engine::InboundCall&& call) {
                                    Status::Unavailable(std::string(api::kDisputedStateMessage))));
     return;
   }
+  if (replica_->has_stopped_voting() && !IsServedWithoutFiles(call.body, replica_->LeaderHint())) {
+    port_->Reply(call.address,
+                 api::AnswerFromStatus(Status::Unavailable(hooks_.report().replica.words)));
+    return;
+  }
   calls_.HandleCall(std::move(call));
 }
 
@@ -179,7 +201,12 @@ std::size_t Service::ServeDeferred(engine::InboundCall& call) {
         if constexpr (std::is_same_v<Body, api::HeadCall>) {
           const replica::Token token = calls_.NewToken();
           const std::size_t reserved = proofs_.BeginHead(token, call, system::MonotonicNow());
-          replica_->FindReadPoint(token, call.author());
+          if (replica_->has_stopped_voting()) {
+            proofs_.OnReadPoint({token, {Code::kOk, {}, NewestDecidedSlot(*replica_), {}, 0}},
+                                system::MonotonicNow());
+          } else {
+            replica_->FindReadPoint(token, call.author());
+          }
           return reserved;
         } else if constexpr (std::is_same_v<Body, api::ReceiptCall>) {
           return proofs_.BeginReceipt(call, system::MonotonicNow());

@@ -11,6 +11,7 @@
 
 #include "base/common/fatal.h"
 #include "base/system/clock.h"
+#include "storage/files/lost_files.h"
 
 namespace cairn::start {
 namespace {
@@ -51,6 +52,9 @@ bool TryCountRestart() {
 
 [[noreturn]] void ExecuteAgain(const std::vector<std::string>& arguments,
                                const std::string& reason) {
+  if (const Status restored = storage::RestoreLostFiles(); !restored.ok()) {
+    StopNow(Status::Integrity(reason + ". It can't restore its lost files: " + restored.message()));
+  }
   std::vector<char*> argv;
   argv.reserve(arguments.size() + 1);
   for (const std::string& argument : arguments) {

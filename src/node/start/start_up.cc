@@ -23,6 +23,7 @@
 #include "storage/directory/open_or_salvage.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/files/files.h"
+#include "storage/files/tracked_files.h"
 #include "storage/migration/migration.h"
 
 namespace cairn::start {
@@ -501,7 +502,9 @@ Result<node::DurableState> StartUp(const std::string& path, const config::Cluste
   Result<node::DurableState> opened = OpenDirectory(path, cluster, self, callbacks);
   CAIRN_RETURN_IF_ERROR(opened.status());
   node::DurableState durable = std::move(opened).value();
+  storage::TrackExistingFiles();
   CAIRN_RETURN_IF_ERROR(Start(&durable, cluster, callbacks).Run());
+  storage::TrackExistingFiles();  // The start may have created files directly.
   CAIRN_RETURN_IF_ERROR(node::CheckFormsNoSecondCluster(durable.machine->members(), cluster, self));
   return durable;
 }
