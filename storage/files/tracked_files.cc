@@ -22,7 +22,8 @@ namespace {
 // These patterns match the part of a path after the data directory.
 constexpr char kAlwaysHeld[] =
     "?(/@(LOCK|identity|guard|key?(.copy)|joined-key|wrong-state|history?(/heads)|"
-    "checkpoints?(/+([0-9]))|ledger?(/@(CURRENT|MANIFEST-+([0-9])|+([0-9]).log))))";
+    "checkpoints?(/+([0-9]))|ledger/@(CURRENT|+([0-9]).log)|"
+    "@(ledger|state|versions)?(/MANIFEST-+([0-9]))))";
 constexpr char kHeldWithinBudget[] = "/@(ledger/+([0-9]).sst|history/heads/+([0-9]))";
 constexpr char kRebuilt[] =
     "/@(history/+([0-9])|@(state|versions)?(/@(CURRENT|MANIFEST-+([0-9])|+([0-9]).@(sst|blob))))";
@@ -30,7 +31,6 @@ constexpr char kRebuilt[] =
 using FileId = std::tuple<std::uint32_t, std::uint32_t, std::uint64_t>;  // The device and inode.
 
 struct TrackedFile {
-  FileId id;
   // Closing an O_PATH descriptor releases no lock of the process.
   system::FileDescriptor held;
   std::size_t cost = 0;  // Its share of the budget.
@@ -81,10 +81,9 @@ bool HasLostName(const std::pair<const std::string, TrackedFile>& entry) {
   if (const int error = ReadFileId(AT_FDCWD, path.c_str(), &named); error != 0) {
     return error == ENOENT || error == ENOTDIR;
   }
-  // Some file systems renumber a file, as overlayfs may at the first write.
+  // Without a descriptor only the name counts, because some file systems renumber unused files.
   FileId held;
-  return named != file.id &&
-         (!file.held.valid() || (ReadFileId(file.held.get(), "", &held) == 0 && named != held));
+  return file.held.valid() && ReadFileId(file.held.get(), "", &held) == 0 && named != held;
 }
 
 /// Returns false if the path is ignored or missing. A new file is tracked even if it is gone already.
@@ -97,7 +96,8 @@ bool TrackOneFile(const std::string& path, bool is_new) {
   TrackOneFile(FolderOf(path), false);
   const std::lock_guard lock(tracker.mutex);
   TrackedFile file;
-  const int error = ReadFileId(AT_FDCWD, path.c_str(), &file.id);
+  FileId id;
+  const int error = ReadFileId(AT_FDCWD, path.c_str(), &id);
   if (!tracker.files.contains(path) && (error == 0 || (is_new && error == ENOENT))) {
     file.cost = needs_budget && tracker.budget > 0 ? 1 : 0;
     tracker.budget -= file.cost;

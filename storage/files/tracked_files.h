@@ -3,7 +3,7 @@
 // else has deleted, moved or replaced it, and holds a descriptor from which it can be restored.
 //
 // The process tracks one directory, because all its databases share one rocksdb::Env. It makes its
-// own changes of names through ChangeName, so every other change is a loss. It holds no descriptor
+// own changes of names through ChangeName, so every other change is a loss. It holds few descriptors
 // for files that a start rebuilds, and ignores those that a start does not need. All functions are
 // thread-safe, and find no loss in a process that has not called TrackDirectory.
 

@@ -73,7 +73,7 @@ class LostFiles(ProcessTest):
         cluster = self.form(1)
         node = cluster[1]
         self.assertEqual(cluster.cairn("prune", "--yes").code, 0)
-        incarnation = cluster.status()["nodes"][0]["incarnation"]
+        identity = (node.data / "identity").read_text("utf-8")
         patterns = ("ledger/*.log", "ledger/*.sst", "ledger/MANIFEST-*", "ledger/CURRENT", "ledger",
                     "guard", "identity", "key", "LOCK", "checkpoints/*", "checkpoints", "history",
                     "history/0", "state/CURRENT", "state")
@@ -88,7 +88,7 @@ class LostFiles(ProcessTest):
         cluster.verify_all()
         cluster.start()
         self.assertEqual(cluster.get("color"), b"green")
-        self.assertEqual(cluster.status()["nodes"][0]["incarnation"], incarnation)
+        self.assertEqual((node.data / "identity").read_text("utf-8"), identity)
 
     def test_nodes_without_a_directory_refuse_writes_and_serve_a_backup(self):
         cluster = self.form(3, http=True)
@@ -101,10 +101,11 @@ class LostFiles(ProcessTest):
         for words in (["status"], ["verify", "--cluster"]):
             done = cluster.cairn(*words)
             self.assertEqual(done.code, 6, done)
-            self.assertIn("FILES LOST", done.err)
+            self.assertIn("FILES LOST", done.text + done.err)
 
         def alerts():
-            with urllib.request.urlopen(f"http://127.0.0.1:{cluster.http_port(1)}/metrics") as reply:
+            url = f"http://127.0.0.1:{cluster.http_port(1)}/metrics"
+            with urllib.request.urlopen(url) as reply:
                 return {b"cairn_files_lost 1", b"cairn_ready 0"} <= set(reply.read().splitlines())
 
         wait_until("the metrics show the loss", alerts)

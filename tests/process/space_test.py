@@ -180,12 +180,16 @@ class PendingCheckpoints(Writes, ProcessTest):
         cluster = self.cluster
         self.ok("retain", "all")
         wait_until("the pending file is deleted", lambda: not self.file.exists())
-        self.file.parent.rmdir()
-        self.file.parent.touch()
+        tip = report_of(cluster, 3)["tip"]
+        obstacles = [self.file.with_name(f"{slot}.{suffix}")
+                     for slot in range(tip, tip + 50) for suffix in ("new", "parts")]
+        for obstacle in obstacles:
+            obstacle.mkdir()
         self.past.prune(1, 2)
         cluster[3].says(f"could not take the checkpoint of slot {self.past.base}")
         self.assertIn("could not take the checkpoint", str(report_of(cluster, 3)["notes"]))
-        self.file.parent.unlink()
+        for obstacle in obstacles:
+            obstacle.rmdir()
         self.past.await_base(3)
         self.past.check(3)
         self.assertNotIn("could not take the checkpoint", str(report_of(cluster, 3)["notes"]))

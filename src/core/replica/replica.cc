@@ -513,26 +513,26 @@ paxos::Heartbeat Replica::Beat() const {
   const paxos::Log& log = core_.log();
   // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
   // that know no `leaving`, stand at once and do not defer to it.
-  const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
-  paxos::Heartbeat beat{
-      .promised = core_.acceptor.promised(),
-      .leading = core_.leader.has_value(),
-      .satisfied = was_satisfied_,
-      .heard = stands_aside || has_stopped_voting_ ? 0 : core_.election.HeardMask(core_.now),
-      .accepted = core_.acceptor.accepted(),
-      .tip = log.tip(),
-      .decided = log.decided(),
-      .full = !disks_.HasFreeSpace(),
-      .sent = core_.now,
-      .signer_key = core_.options.signer_key,
-      .watched = core_.now < watched_until_,
-      .speaks = core_.options.supported_version,
-      .version = AdvertisedVersion(core_),
-      .leaving = handover_.leaving(),
-      .base = core_.base.slot,
-      .reserve = !disks_.HasFreeSpace() && !disks_.IsExhausted(),
-      .kept = heads_.stored_size(),
-      .wall = core_.wall};
+  const bool stands_aside =
+      has_stopped_voting_ || (handover_.leaving() && !IsSatisfied() && !core_.leader);
+  paxos::Heartbeat beat{.promised = core_.acceptor.promised(),
+                        .leading = core_.leader.has_value(),
+                        .satisfied = was_satisfied_,
+                        .heard = stands_aside ? 0 : core_.election.HeardMask(core_.now),
+                        .accepted = core_.acceptor.accepted(),
+                        .tip = log.tip(),
+                        .decided = log.decided(),
+                        .full = !disks_.HasFreeSpace(),
+                        .sent = core_.now,
+                        .signer_key = core_.options.signer_key,
+                        .watched = core_.now < watched_until_,
+                        .speaks = core_.options.supported_version,
+                        .version = AdvertisedVersion(core_),
+                        .leaving = handover_.leaving(),
+                        .base = core_.base.slot,
+                        .reserve = !disks_.HasFreeSpace() && !disks_.IsExhausted(),
+                        .kept = heads_.stored_size(),
+                        .wall = core_.wall};
   beat.lacks_cluster_key = core_.lacks_cluster_key;
   transfer_.pruning().FillHeartbeat(&beat);
   return beat;
