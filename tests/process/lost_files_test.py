@@ -102,6 +102,7 @@ class LostFiles(ProcessTest):
             done = cluster.cairn(*words)
             self.assertEqual(done.code, 6, done)
             self.assertIn("FILES LOST", done.text + done.err)
+            self.assertNotIn("stop all nodes", done.text + done.err)
 
         def alerts():
             url = f"http://127.0.0.1:{cluster.http_port(1)}/metrics"
@@ -114,7 +115,7 @@ class LostFiles(ProcessTest):
         self.assertEqual(done.code, 0, done)
         self.assertEqual(cluster.stop(), [6, 6, 6])
         self.assertFalse(cluster[1].data.exists())
-        self.assertEqual(list(cluster[2].data.glob("*/*")), [])
+        self.assertEqual(list(cluster[2].data.iterdir()), [])
         self.assertEqual({path: path.read_bytes() for path in copy}, copy)
 
         for node_id in (2, 3):

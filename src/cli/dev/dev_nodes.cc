@@ -230,8 +230,9 @@ Status DevNodes::StopNode(NodeId node, int signal) {
   if (StopIfRunning(node, signal)) {
     const std::lock_guard lock(mutex_);
     const int status = wait_status_[node];
-    return WIFEXITED(status) && WEXITSTATUS(status) != 0 ? Status::Other(exited_[node])
-                                                         : Status::Ok();
+    return WIFEXITED(status) && WEXITSTATUS(status) != 0
+               ? Status::Other("node " + std::to_string(node) + " failed: " + exited_[node])
+               : Status::Ok();
   }
   const Result<config::Cluster> file = LoadFileWithNode(node);
   const std::string id = std::to_string(node);

@@ -28,6 +28,10 @@ bool HasRefused(const std::vector<client::NodeReport>& reports, NodeId node) {
   return found != reports.end() && found->refused != Code::kOk;
 }
 
+bool HasLostFiles(const client::NodeReport& node) {
+  return node.report && node.report->coded_notes.contains(api::NoteCode::kLostFiles);
+}
+
 /// The leader's own report counts more than what a follower still believes.
 NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   const ReplicaStatus* best = nullptr;
@@ -159,6 +163,8 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   std::string words;
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
+  } else if (std::ranges::any_of(reports, HasLostFiles)) {
+    words = "no leader, and nodes have lost files: keep them running until you have a backup";
   } else if (there.answering() == 0 && !there.refusing.empty()) {
     words = "no node reports its status";
   } else if (there.forming && there.newest->tip == 0 && !there.has_chain) {

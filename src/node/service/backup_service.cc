@@ -162,6 +162,9 @@ Result<api::BackupPart> BackupService::RecordCompletion(Slot last) {
   if (last == 0) {
     return Status::Usage("no backup ends at slot 0");
   }
+  if (replica_->has_stopped_voting()) {
+    return Status::Unavailable("this node has lost files, so it records no backup");
+  }
   const std::uint64_t seconds = system::WallNow() / kSecond;
   if (last == last_backup_slot_ && last_backup_seconds_ == seconds) {
     return api::BackupPart{};
