@@ -29,6 +29,10 @@ bool HasRefused(const std::vector<client::NodeReport>& reports, NodeId node) {
   return found != reports.end() && found->refused != Code::kOk;
 }
 
+bool HasLostFiles(const client::NodeReport& node) {
+  return node.report && node.report->coded_notes.contains(api::NoteCode::kLostFiles);
+}
+
 /// The leader's own report counts more than what a follower still believes.
 NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   const ReplicaStatus* best = nullptr;
@@ -160,6 +164,8 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   std::string words;
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
+  } else if (std::ranges::any_of(reports, HasLostFiles)) {
+    words = "no leader, and nodes have lost files: keep them running until you have a backup";
   } else if (there.answering() == 0 && !there.refusing.empty()) {
     words = "no node reports its status";
   } else if (there.forming && there.newest->tip == 0 && !there.has_chain) {
@@ -221,10 +227,11 @@ void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* s
   }
 }
 
-/// Fails the summary if the node has found that another node's state, history or chain differs.
+/// Fails the summary if the node has lost files, or another node's state, history or chain differs.
 void CheckDivergence(const api::StatusReport& report, Summary* summary) {
   for (const auto& [code, note] : report.coded_notes) {
-    if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer) {
+    if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer ||
+        code == api::NoteCode::kLostFiles) {
       summary->problem = Status::Integrity(note);
     }
   }

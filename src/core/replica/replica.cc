@@ -192,6 +192,9 @@ void Replica::OnDurable(Effects* effects) {
     idle_from_ = core_.now + (core_.now - *writing_since_);
   }
   writing_since_.reset();
+  if (has_stopped_voting_ && effects->write.needed) {
+    effects->after_sync.clear();
+  }
   if (Ended()) {
     effects->after_sync.clear();
     return;
@@ -351,6 +354,14 @@ void Replica::SetRoom(DiskSpace room) {
   }
 }
 
+void Replica::StopVoting() {
+  has_stopped_voting_ = true;
+  core_.effects.after_sync.clear();
+  SendHeartbeats();  // The followers can sign only the blocks that they know as decided.
+  StepDown();
+  SetRoom(DiskSpace::kExhausted);
+}
+
 // --- roles
 
 bool Replica::IsVoter() const {
@@ -504,7 +515,8 @@ paxos::Heartbeat Replica::Beat() const {
   const paxos::Log& log = core_.log();
   // A node that leaves a cluster without a leader says that it hears nobody. So the others, also those
   // that know no `leaving`, stand at once and do not defer to it.
-  const bool stands_aside = handover_.leaving() && !IsSatisfied() && !core_.leader;
+  const bool stands_aside =
+      has_stopped_voting_ || (handover_.leaving() && !IsSatisfied() && !core_.leader);
   paxos::Heartbeat beat{.promised = core_.acceptor.promised(),
                         .leading = core_.leader.has_value(),
                         .satisfied = was_satisfied_,
