@@ -1,10 +1,12 @@
 """When `cairn prune` ends, no file of a node has a pruned value, or the command names the file."""
 
+import contextlib
+import http.client
 import random
 
 from harness import power_loss
 from harness.case import ProcessTest, report_of
-from harness.cluster import wait_until
+from harness.cluster import PATIENCE, wait_until
 
 # Bytes of a value that a table holds, and of one that goes to a file of large values.
 SMALL = 64
@@ -19,6 +21,24 @@ def files_with(node, secret):
                     if path.is_file() and secret[16:48] in path.read_bytes()]
         except FileNotFoundError:
             continue
+
+
+@contextlib.contextmanager
+def viewer_of(node):
+    """Yields a function that returns the next events of /events, up to the first with a text."""
+    connection = http.client.HTTPConnection("127.0.0.1", node.cluster.http_port(node.id),
+                                            timeout=PATIENCE)
+    with contextlib.closing(connection):
+        connection.request("GET", "/events")
+        reply = connection.getresponse()
+
+        def read_until(text):
+            seen = []
+            wait_until(f"an event has {text}",
+                       lambda: seen.append(reply.readline().decode()) or text in seen[-1])
+            return "".join(seen)
+
+        yield read_until
 
 
 class Erasure(ProcessTest):
@@ -77,6 +97,30 @@ class Erasure(ProcessTest):
         notes = power_loss.notes_of(node)
         self.assertEqual([path for path in files if path.parent.exists()
                           and path.name in power_loss.durable_names(path.parent, notes)], [])
+
+    def test_no_trace_has_a_pruned_value(self):
+        # The node and its HTTP port each buffer events, and only while somebody polls them.
+        for viewer in ("stays", "leaves", "comes later"):
+            with self.subTest(viewer=viewer), contextlib.ExitStack() as first:
+                cluster = self.cluster = self.make_cluster(1, http=True)
+                node = cluster.form()[1]
+                if viewer == "comes later":
+                    cluster.start_client("trace", "--html", cluster.directory / "trace.html")
+                else:
+                    read_until = first.enter_context(viewer_of(node))
+                    read_until('"verb":"state"')
+                cluster.put("password", "hunter2")
+                if viewer != "comes later":
+                    read_until('"verb":"reply"')
+                if viewer == "leaves":
+                    first.close()
+                self.ok("del", "password")
+                self.ok("prune", "--yes")
+                with viewer_of(node) as read_until:
+                    seen = read_until('"earlier"')
+                    cluster.put("color", "green")
+                    seen += read_until("green")
+                self.assertNotIn("hunter2", seen)
 
     def test_small_values_are_gone_from_all_files(self):
         self.assert_erases(3, SMALL)

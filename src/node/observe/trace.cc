@@ -276,7 +276,21 @@ void Trace::RecordDecided(NodeId from) {
   }
 }
 
+void Trace::ErasePrunedValues() {
+  if (std::exchange(base_, replica_->base().slot) == replica_->base().slot) {
+    return;
+  }
+  for (erased_ = std::max(erased_, first() - 1); erased_ < last_;) {
+    if (TraceEvent& event = events_[++erased_ - first()]; event.type == TraceEventType::kRequest) {
+      text::Json detail = text::Json::parse(event.detail);
+      detail["request"].erase("value");
+      event.detail = text::Dump(detail);
+    }
+  }
+}
+
 void Trace::PollChanges() {
+  ErasePrunedValues();
   RecordDecided(0);
   if (IsRecordingReplay()) {
     RecordRole();
@@ -381,6 +395,7 @@ api::TracePart Trace::ServePoll(const api::TraceCall& call, const engine::Return
   const bool replays = (call.kinds & api::kTraceReplay) != 0;
   const bool resumes = replays && !IsRecordingReplay();
   Subscribe(call.kinds | (now_ < clients_until_ ? client_kinds_ : 0), console_kinds_);
+  ErasePrunedValues();
   api::TracePart part{.life = run_id_, .time = system::WallNow()};
   Seek(call, &part);
   if (resumes) {

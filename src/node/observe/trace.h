@@ -100,6 +100,8 @@ class Trace {
   /// Adds an event if more blocks are decided than at the last call. `from` is the peer whose
   /// message caused that, or 0.
   void RecordDecided(NodeId from);
+  /// Removes the values from the buffered requests if the chain was pruned since the last call.
+  void ErasePrunedValues();
   void PollChanges();
   void ResetCounts();
   /// Counts an event against its rate limit, and returns true if it should be recorded.
@@ -137,7 +139,9 @@ class Trace {
   Micros counted_since_ = 0;
   Slot decided_ = 0;
   Slot applied_ = 0;
-  std::string state_;  // As in the last state event.
+  Slot base_ = 0;
+  std::uint64_t erased_ = 0;  // The events up to this number have no values.
+  std::string state_;         // As in the last state event.
   Micros state_due_ = 0;
   std::tuple<Ballot, bool, Slot> role_;  // What RecordRole compares.
   /// The IDs of the traced writes that have no reply yet, by port, connection and call. The ports

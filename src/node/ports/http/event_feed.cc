@@ -56,6 +56,7 @@ bool EventFeed::Subscribe(const ExchangePtr& viewer) {
   viewers_.push_back(viewer);
   last_event_.clear();  // The new viewer needs the event even if it is unchanged.
   has_new_viewer_ = true;
+  is_base_current_ = false;
   trace_.RequestState();
   if (!std::exchange(is_running_, true)) {
     trace_.SetPolling(true);
@@ -79,6 +80,10 @@ void EventFeed::OnStatus() {
   const auto* report = std::get_if<api::StatusReport>(&call_->reply());
   event_["node"] = json::LiveNodeJson(config_->self, report);
   event_["node"]["start"] = StartJson(config_->start);
+  is_base_current_ = report != nullptr;
+  if (report != nullptr && std::exchange(base_, report->replica.base) != report->replica.base) {
+    trace_.EraseValues(/*with_new=*/true);
+  }
   // A paused node answers only calls about itself.
   if (report == nullptr || report->replica.role == api::NodeRole::kPaused) {
     return FinishRound();
@@ -132,6 +137,9 @@ void EventFeed::OnUndecidedBlocks() {
 
 void EventFeed::Broadcast() {
   if (std::exchange(has_new_viewer_, false)) {
+    if (!is_base_current_) {
+      trace_.EraseValues(/*with_new=*/false);  // They may have been pruned meanwhile.
+    }
     event_["earlier"] = trace_.RecentEvents();
   }
   event_["trace"] = trace_.TakeNewEvents();
@@ -166,6 +174,8 @@ void EventFeed::FinishRound() {
         loop_->After(kFeedInterval, [this] { CallNode(api::StatusCall{}, &EventFeed::OnStatus); });
   } else {
     trace_.SetPolling(false);
+    event_["undecided"] =
+        Json::array();  // These blocks may be pruned before the next viewer comes.
   }
 }
 

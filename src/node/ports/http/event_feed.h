@@ -50,6 +50,8 @@ class EventFeed {
   // What the viewers have been sent.
   Slot last_sent_slot_ = 0;
   bool has_new_viewer_ = false;
+  Slot base_ = 0;
+  bool is_base_current_ = false;  // The node has reported its base since the last viewer came.
   std::uint64_t last_log_line_ = 0;
   std::string last_event_;
   Micros last_sent_at_ = 0;

@@ -1,5 +1,6 @@
 #include "node/ports/http/trace_tail.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -72,6 +73,18 @@ text::Json TraceTail::TakeNewEvents() {
     recent_events_.pop_front();
   }
   return std::exchange(new_events_, {});
+}
+
+void TraceTail::EraseValues(bool with_new) {
+  const auto erase = [](text::Json& event) {
+    if (event.contains("request")) {
+      event["request"].erase("value");
+    }
+  };
+  std::ranges::for_each(recent_events_, erase);
+  if (with_new) {
+    std::ranges::for_each(new_events_, erase);
+  }
 }
 
 void TraceTail::Poll() {

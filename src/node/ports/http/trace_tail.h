@@ -32,6 +32,8 @@ class TraceTail {
   [[nodiscard]] text::Json TakeNewEvents();
   /// Returns the last events that TakeNewEvents has returned.
   [[nodiscard]] text::Json RecentEvents() const { return recent_events_; }
+  /// Removes the values from the requests among those events, and among the new ones `with_new`.
+  void EraseValues(bool with_new);
 
  private:
   void Poll();
