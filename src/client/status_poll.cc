@@ -143,8 +143,9 @@ std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool
     }
   }
   for (NodeReport& report : reports) {
-    if (!answered.contains(report.node) && links_->at(report.node).IsResolving()) {
-      report.reason = "no answer: its host name is not resolved yet";
+    if (const Link& link = links_->at(report.node); !answered.contains(report.node)) {
+      report.reason +=
+          link.IsResolving() ? ": its host name is not resolved yet" : link.TriedAddresses();
     }
   }
   return reports;

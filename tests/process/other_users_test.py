@@ -27,7 +27,7 @@ steps = [(0x20, 0, 0, 0), (0x15, 0, 3, int(sys.argv[1])), (0x20, 0, 0, 16), (0x1
          (6, 0, 0, 0x50000 + 93), (6, 0, 0, 0x7FFF0000)]
 code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
 assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
-os.execv(sys.argv[2], sys.argv[2:])
+os.execvp(sys.argv[2], sys.argv[2:])
 """
 # Greets like an SSH server, and keeps each connection open. The arguments are a port and a user.
 BANNER_SERVER = """
@@ -43,6 +43,22 @@ while True:
 
 def as_user(user):
     return ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups", "--pdeathsig=KILL"]
+
+
+def has_ipv6():
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        return False
+    return True
+
+
+def without_sock_diag():
+    """Returns a prefix for commands."""
+    number = {"x86_64": "41", "aarch64": "198"}.get(platform.machine())
+    if number is None:
+        raise unittest.SkipTest("the test knows no system calls of this processor")
+    return [sys.executable, "-c", WITHOUT_NETLINK, number]
 
 
 def zmtp_handshake(socket_type):
@@ -149,9 +165,7 @@ class OtherUsers(ProcessTest):
         self.assertNotIn("grpc-status: 7", call(OTHER, "/grpc.health.v1.Health/Check"))
 
     def test_other_users_are_refused_over_ipv6(self):
-        try:
-            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
-        except OSError:
+        if not has_ipv6():
             self.skipTest("this machine has no IPv6")
         cluster = self.cluster_of(OWNER, 2, host="::1").form()
         self.assert_served(OWNER, cluster, "[::1]")
@@ -235,6 +249,37 @@ class OtherUsers(ProcessTest):
         self.assertEqual((done.code, "belongs to another user" in done.err), (7, True), done)
         self.assert_names_the_ways_in(done.err)
         self.assertEqual(cluster.cairn("get", "k").code, 3)
+
+    def test_root_sends_data_only_to_the_user_who_has_the_cluster_file_or_the_data(self):
+        cluster = self.cluster_of(OTHER).form()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        own_file, data = pathlib.Path(shutil.copy(cluster.config, folder)), folder / "node1"
+        data.mkdir()
+
+        def put(value):
+            return cluster.cairn("put", "k", value, "--config", own_file)
+
+        done = put("secret")
+        self.assertEqual((done.code, "belongs to another user" in done.err), (7, True), done)
+        self.assertIsNone(cluster.get("k"))
+        for path in (folder, own_file, data):
+            for user, code in ((OWNER, 7), (OTHER, 0), (ROOT, 7)):
+                os.chown(path, user, user)
+                self.assertEqual(put("v").code, code, (path, user))
+        # Anybody can create a node's directory in a folder such as /tmp.
+        os.chown(data, OTHER, OTHER)
+        folder.chmod(0o1777)
+        self.assertEqual(put("secret").code, 7)
+
+    def test_root_reaches_the_user_of_the_service(self):
+        cluster = self.cluster_of(OWNER).form()
+        own_file = shutil.copy(cluster.config, self.enterContext(tempfile.TemporaryDirectory()))
+        for path, code in (("/run/cairn-node1", 0), ("/var/lib/cairn", 0), ("/run/other", 7)):
+            script = ("mount -t tmpfs none /run; mount -t tmpfs none /var/lib;"
+                      f'install -d -o {OWNER} {path}; exec "$@"')
+            wrap = [*require_permitted("unshare", "--mount"), "sh", "-ec", script, "sh"]
+            done = cluster.cairn("put", "k", "v", "--config", own_file, wrap=wrap)
+            self.assertEqual(done.code, code, (path, done))
 
     def test_a_command_refuses_another_users_server_that_speaks_another_protocol(self):
         cluster = self.cluster_of(OWNER)
@@ -320,6 +365,7 @@ class OtherUsers(ProcessTest):
                                                        CAIRN_TIMEOUT=COMMAND_TIMEOUT))
         self.assertEqual(done.code, 1, done)
         self.assert_names_the_ways_in(done.err)
+        self.assertIn("cairn dev --insecure", done.err)
         cluster.insecure = True
         cluster.config.write_text(cluster.file_text())
         cluster[1].start(prefix)
@@ -329,9 +375,29 @@ class OtherUsers(ProcessTest):
         prefix = require_permitted("unshare", f"--map-user={NOBODY}", f"--map-group={NOBODY}")
         self.assert_starts_only_if_insecure(prefix, "user namespace")
 
-    def test_a_node_without_sock_diag_does_not_start(self):
-        number = {"x86_64": "41", "aarch64": "198"}.get(platform.machine())
-        if number is None:
-            self.skipTest("the test knows no system calls of this processor")
-        self.assert_starts_only_if_insecure([sys.executable, "-c", WITHOUT_NETLINK, number],
-                                            "sock_diag")
+    def test_a_node_without_sock_diag_and_socket_tables_does_not_start(self):
+        script = 'mount -t tmpfs none /proc; exec "$@"'
+        prefix = require_permitted("unshare", "--mount", "sh", "-ec", script, "sh")
+        self.assert_starts_only_if_insecure([*prefix, *without_sock_diag()], "sock_diag")
+
+    def test_without_sock_diag_other_users_are_still_refused(self):
+        for host, in_url in (("127.0.0.1", "127.0.0.1"), ("::1", "[::1]")):
+            if host == "::1" and not has_ipv6():
+                self.skipTest("this machine has no IPv6")
+            cluster = self.cluster_of(OWNER, 2, host=host)
+            cluster.wrap_of = lambda _node: [*without_sock_diag(), *as_user(OWNER)]
+            cluster.client_wrap = without_sock_diag()
+            cluster.form().put("k", "root's")
+            self.assert_served(OWNER, cluster, in_url)
+            self.assert_refused(OTHER, cluster, in_url)
+
+    def test_dev_insecure_admits_all_users_and_changes_only_its_own_file(self):
+        cluster = self.cluster_of(OWNER)
+        words = ("dev", cluster.directory, "--background", "--insecure")
+        self.addCleanup(self.cairn, OWNER, cluster, "dev", "stop")
+        done = self.cairn(OWNER, cluster, *words)
+        self.assertEqual((done.code, cluster.config.read_text()), (2, cluster.file_text()), done)
+        cluster.config.write_text("# Written by `cairn dev`.\n" + cluster.file_text())
+        done = self.cairn(OWNER, cluster, *words)
+        self.assertEqual((done.code, "every user of this machine" in done.err), (0, True), done)
+        self.assert_served(OTHER, cluster)

@@ -197,6 +197,9 @@ void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
   dev->add_flag(
       "--free-ports", options->free_ports,
       "give a new cluster and the page free ports, even if the default ones are not in use");
+  dev->add_flag("--insecure", options->insecure,
+                "let every user of this machine read and write, by insecure = true in the cluster "
+                "file; for systems that can't identify local users");
   dev->add_flag("--verbose", options->verbose, "show the whole log of the nodes at a terminal");
   CLI::Option* background =
       dev->add_flag("--background", options->background,

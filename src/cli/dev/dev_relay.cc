@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::size_t kMaxRelayedCalls = 256;
 constexpr Micros kFullChannelRetryDelay = 20'000;
+constexpr std::chrono::milliseconds kRelayLookupTime{200};
 
 std::string ChannelEvent(const text::Json& data) { return "data: " + text::Dump(data) + "\n\n"; }
 
@@ -41,8 +43,12 @@ Status DevRelay::Serve(const net::http::ExchangePtr& exchange, const config::Clu
     if (node == file.nodes.end() || node->http_port == 0 || node->tls.enabled()) {
       return Status::Usage("the cluster file has no such node with a plain http_port");
     }
+    const Result<std::string> address =
+        lookups_.try_emplace({node->host, node->http_port}, node->host, node->http_port)
+            .first->second.Address(kRelayLookupTime);
+    CAIRN_RETURN_IF_ERROR(address.status());
     const int fd = calls_.size() < kMaxRelayedCalls && !calls_.contains(id)
-                       ? net::StartConnection(node->host, node->http_port)
+                       ? net::StartConnection(address.value(), node->http_port)
                        : -1;
     if (fd < 0) {
       return Status::Usage("`cairn dev` can't open another connection; close some of its pages");

@@ -12,6 +12,7 @@
 #include "config/cluster.h"
 #include "net/http/exchange.h"
 #include "net/http/loop.h"
+#include "net/wire/host_lookup.h"
 
 namespace cairn::cli {
 
@@ -41,6 +42,7 @@ class DevRelay {
   net::http::Loop* const loop_;
   std::map<std::string, net::http::ExchangePtr> channels_;
   std::map<CallId, Call> calls_;
+  std::map<std::pair<std::string, std::uint16_t>, net::HostLookup> lookups_;
 };
 
 }  // namespace cairn::cli

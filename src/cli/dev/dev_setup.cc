@@ -10,6 +10,7 @@
 #include "base/common/return_if_error.h"
 #include "cli/dev/dev_file.h"
 #include "cli/offline/new_cluster_text.h"
+#include "cli/server/server.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
@@ -39,6 +40,21 @@ text::Json BuildDevJson(const DevSetup& setup, const config::Cluster& file) {
   return json;
 }
 
+/// Applies --insecure, and fails if the nodes would refuse to start without it.
+Status SettleLocalUsers(bool insecure, config::Cluster* file) {
+  if (insecure && !file->insecure) {
+    if (!CheckIsDevFile(*file).ok()) {
+      return Status::Usage(
+          "--insecure changes only a file that `cairn dev` has written; write "
+          "insecure = true in [cluster] of " +
+          file->path + " yourself");
+    }
+    file->insecure = true;
+    return RewriteDevFile(*file, file->cluster_key);
+  }
+  return CheckUsersCanBeIdentified(*file);
+}
+
 }  // namespace
 
 Status PrepareDevSetup(const DevOptions& options, DevSetup* setup) {
@@ -65,6 +81,7 @@ Status PrepareDevSetup(const DevOptions& options, DevSetup* setup) {
                                                         &setup->ports, setup->registration.get());
   CAIRN_RETURN_IF_ERROR(cluster.status());
   setup->cluster = std::move(cluster).value();
+  CAIRN_RETURN_IF_ERROR(SettleLocalUsers(options.insecure, &setup->cluster));
   const bool is_fixed =
       options.port || (!free_ports && setup->registration->ClaimPorts({kDevPagePort}) &&
                        setup->ports.Reserve(kDevPagePort));
@@ -111,6 +128,10 @@ std::string DevSetupText(const DevSetup& setup) {
                  ? ". Without certificates, tokens and data cross the network unencrypted.\n"
                  : " without keys. Anybody who reaches these ports can read, write and wipe all "
                    "data.\n");
+  } else if (setup.cluster.insecure && !setup.cluster.has_keys()) {
+    text +=
+        "Warning: the cluster file has insecure = true, so every user of this machine can read, "
+        "write and wipe all data.\n";
   }
   if (!setup.is_default_cluster) {
     text += "To reach this cluster with other commands: export CAIRN_CONFIG=" +

@@ -24,6 +24,7 @@ struct DevOptions {
   /// The address for the page, HTTP and etcd's API; empty means loopback.
   std::string listen = {};
   bool free_ports = false;
+  bool insecure = false;          ///< Writes `insecure = true` into the cluster file.
   bool background = false;        ///< Implies `free_ports`.
   Micros timeout = 60 * kSecond;  ///< How long to wait until the cluster serves.
   int owner = 0;                  ///< The cluster stops when this pid exits; 0 means none.

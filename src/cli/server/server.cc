@@ -261,21 +261,6 @@ Result<config::Cluster> LoadServerCluster(const ServerArgs& args) {
   return result;
 }
 
-/// Fails if the node would refuse even its own user, because the system can't identify local users.
-Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
-  const Status lookup = config::AcceptsPlainLinks(cluster) && !cluster.insecure
-                            ? net::CheckUserLookup()
-                            : Status::Ok();
-  if (lookup.ok()) {
-    return Status::Ok();
-  }
-  return Status::Other(fmt::format(
-      "without keys, a node serves only its own user and root, but this system does not report who "
-      "owns a connection ({0}). Run `cairn keys init --config {1}`, or write insecure = true in "
-      "[cluster] of that file if you trust all users of this machine",
-      lookup.message(), cluster.path));
-}
-
 /// Restarts a node that waits to join when a relevant part of its cluster file changes.
 class JoinFileMonitor {
  public:
@@ -450,6 +435,21 @@ void WarnIfOldClusterVersion(const ServerArgs& args) {
 }
 
 }  // namespace
+
+Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
+  const Status lookup = config::AcceptsPlainLinks(cluster) && !cluster.insecure
+                            ? net::CheckUserLookup()
+                            : Status::Ok();
+  if (lookup.ok()) {
+    return Status::Ok();
+  }
+  return Status::Other(fmt::format(
+      "without keys, a node serves only its own user and root, but this system does not report who "
+      "owns a connection ({0}). Run `cairn keys init --config {1}`, or, if you trust all users of "
+      "this machine, write insecure = true in [cluster] of that file, as `cairn dev --insecure` "
+      "does",
+      lookup.message(), cluster.path));
+}
 
 int RunServer(const ServerArgs& args) {
   const auto trace = api::ParseTraceKinds({args.trace});

@@ -6,6 +6,7 @@
 #include "base/common/types.h"
 #include "base/common/version.h"
 #include "cli/server/log.h"
+#include "config/cluster.h"
 
 namespace cairn::cli {
 
@@ -30,6 +31,9 @@ inline constexpr char kDevListenVariable[] = "CAIRN_DEV_LISTEN";
 /// The variable with which `cairn crashtest` makes its node record client calls from the start. Its
 /// value is a space-separated list of additional etcd ports.
 inline constexpr char kCrashTestNodeVariable[] = "CAIRN_DEV_CRASHTEST";
+
+/// Fails if the node would refuse even its own user, because the system can't identify local users.
+[[nodiscard]] Status CheckUsersCanBeIdentified(const config::Cluster& cluster);
 
 /// Serves until SIGTERM, SIGINT or the console command `e`, and returns the exit code. The end of
 /// standard input closes only the console. Errors are printed on standard error.

@@ -17,6 +17,7 @@
 #include "net/wire/endpoint.h"
 #include "net/wire/host_lookup.h"
 #include "net/wire/socket_readiness.h"
+#include "net/wire/tcp.h"
 #include "net/wire/zmq_io.h"
 
 namespace cairn::client {
@@ -105,14 +106,14 @@ struct ClientContext::Impl {
   }
 
   /// Links share the look-up of a host, so a slow look-up outlasts the link that started it.
-  net::HostLookup* LookupOf(const std::string& host) {
+  net::HostLookup* LookupOf(const std::string& host, std::uint16_t port) {
     const std::lock_guard lock(mutex);
-    return &lookups.try_emplace(host, host).first->second;
+    return &lookups.try_emplace({host, port}, host, port).first->second;
   }
 
   zmq::context_t context;
   std::mutex mutex;
-  std::map<std::string, net::HostLookup> lookups;
+  std::map<std::pair<std::string, std::uint16_t>, net::HostLookup> lookups;
   std::set<net::ConnectionWatch*> watches;
   std::jthread ticker;  // It also serves the links that nobody polls.
 };
@@ -136,12 +137,12 @@ struct ClientLink::Impl {
   Impl& operator=(const Impl&) = delete;
 
   std::shared_ptr<ClientContext> context;  // Before the socket, which it must outlive.
-  std::string host;
-  net::HostLookup* lookup = nullptr;  // The context owns it.
-  std::string dialed;                 // The host's address. While it is empty, there is no socket.
+  net::HostLookup* lookup = nullptr;       // The context owns it.
+  std::string dialed;  // The host's address. While it is empty, there is no socket.
   std::uint16_t port = 0;
   std::optional<net::DialKeys> keys;
-  bool checks_owner = false;
+  std::optional<std::vector<std::string>> owners;
+  std::set<std::string> refused;  // The addresses that have refused the queued calls.
   zmq::socket_t socket;
   int descriptor = -1;  // Of the socket.
   // Set while the calls in `closed` wait for the connection.
@@ -169,7 +170,8 @@ struct ClientLink::Impl {
   /// Dials the host's address if that is known and new. ZeroMQ never gets a name: it would look the name up
   /// on the one thread that serves all connections.
   Status FollowAddress(std::chrono::milliseconds wait) {
-    const Result<std::string> address = lookup->Address(wait);
+    const Result<std::string> address =
+        lookup->Address(wait, ProgressAt() > Micros{0} ? dialed : "");
     return address.ok() && address.value() != dialed ? Dial(address.value()) : Status::Ok();
   }
 
@@ -206,21 +208,31 @@ struct ClientLink::Impl {
   void CheckConnection() {
     if (closed.empty()) {
       waits_since.reset();
-      return;
-    }
-    (void)FollowAddress({});
-    if (dialed.empty()) {
+      refused.clear();
       return;
     }
     const Clock::time_point now = Clock::now();
     waits_since = waits_since.value_or(now);
     constexpr auto kNoRefusal = net::ConnectionWatch::Refusal::kNone;
     if (const auto refusal = watch ? watch->TakeRefusal() : kNoRefusal; refusal != kNoRefusal) {
-      DropCalls(RefusalAnswer(refusal, net::Endpoint(host, port), keys));
-      (void)Dial(dialed);  // ZeroMQ gives up when it is refused.
-    } else if (now - *waits_since > kRedialAfter && !ProgressAt()) {
-      (void)Dial(dialed);
+      const api::Answer answer = RefusalAnswer(refusal, net::Endpoint(dialed, port), keys);
+      refused.insert(dialed);
+      DialNextAddress();  // ZeroMQ gives up when it is refused.
+      if (refused.contains(dialed)) {
+        DropCalls(answer);
+      }
+    } else if (!dialed.empty() && now - *waits_since > kRedialAfter && !ProgressAt()) {
+      DialNextAddress();
+    } else {
+      (void)FollowAddress({});
     }
+  }
+
+  /// Dials another address of the host that listens, or else the same address again.
+  void DialNextAddress() {
+    lookup->Avoid(dialed);
+    const Result<std::string> next = lookup->Address();
+    (void)Dial(next.ok() ? next.value() : dialed);
   }
 
   std::optional<Micros> ProgressAt() { return watch ? watch->ProgressAt() : std::nullopt; }
@@ -239,9 +251,10 @@ struct ClientLink::Impl {
     closed_calls = 0;
     open = net::CallBatch(header);
     waits_since.reset();
+    refused.clear();
   }
 
-  bool IsTrusted() { return !checks_owner || (watch && watch->HasLocalOwner()); }
+  bool IsTrusted() { return !owners || (watch && watch->HasLocalOwner(*owners)); }
 
   void SendClosed() {
     if (closed.empty() || dialed.empty() || !IsTrusted()) {
@@ -338,12 +351,10 @@ struct ClientLink::Impl {
   }
 };
 
-Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, std::uint16_t port,
-                                                     const Hash& cluster,
-                                                     const std::string& cluster_name,
-                                                     std::shared_ptr<ClientContext> context,
-                                                     const std::optional<net::DialKeys>& keys,
-                                                     bool checks_owner) {
+Result<std::unique_ptr<ClientLink>> ClientLink::Open(
+    const std::string& host, std::uint16_t port, const Hash& cluster,
+    const std::string& cluster_name, std::shared_ptr<ClientContext> context,
+    const std::optional<net::DialKeys>& keys, std::optional<std::vector<std::string>> owners) {
   if (context == nullptr) {
     Result<std::shared_ptr<ClientContext>> own = ClientContext::Open();
     if (!own.ok()) {
@@ -354,11 +365,10 @@ Result<std::unique_ptr<ClientLink>> ClientLink::Open(const std::string& host, st
   auto impl = std::make_unique<Impl>(
       net::ClientHeader{.cluster = {.genesis = cluster, .name = cluster_name}});
   impl->context = std::move(context);
-  impl->host = host;
-  impl->lookup = impl->context->impl_->LookupOf(host);
+  impl->lookup = impl->context->impl_->LookupOf(host, port);
   impl->port = port;
   impl->keys = keys;
-  impl->checks_owner = checks_owner;
+  impl->owners = std::move(owners);
   if (Status status = impl->FollowAddress(kLookupTime); !status.ok()) {
     return status;
   }
@@ -435,6 +445,10 @@ bool ClientLink::Connected() {
 std::optional<Micros> ClientLink::ProgressAt() { return impl_->ProgressAt(); }
 
 bool ClientLink::IsResolving() const { return impl_->lookup->IsPending(); }
+
+std::string ClientLink::DescribeName() const {
+  return impl_->lookup->is_name() ? impl_->lookup->Describe() : "";
+}
 
 bool ClientLink::IsListening() const { return net::IsListening(impl_->dialed, impl_->port); }
 

@@ -41,12 +41,13 @@ class ClientLink {
   /// Starts to look the host up and to connect to it in the background, and retries until it
   /// succeeds. `cluster` is the hash of the genesis block; a node that has neither that nor the
   /// name answers with an Answer that names both clusters. Without a context the link creates its
-  /// own. Without `keys` the link is not encrypted. With `checks_owner`, it exchanges frames only
-  /// with a port of this process's user or of root.
+  /// own. Without `keys` the link is not encrypted. With `owners`, it exchanges frames only with
+  /// a port that passes net::CheckLocalUser for these paths.
   static Result<std::unique_ptr<ClientLink>> Open(
       const std::string& host, std::uint16_t port, const Hash& cluster,
       const std::string& cluster_name, std::shared_ptr<ClientContext> context = nullptr,
-      const std::optional<net::DialKeys>& keys = std::nullopt, bool checks_owner = false);
+      const std::optional<net::DialKeys>& keys = std::nullopt,
+      std::optional<std::vector<std::string>> owners = std::nullopt);
   ~ClientLink();
   ClientLink(const ClientLink&) = delete;
   ClientLink& operator=(const ClientLink&) = delete;
@@ -76,6 +77,8 @@ class ClientLink {
   [[nodiscard]] std::optional<Micros> ProgressAt();
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] bool IsResolving() const;
+  /// Returns the host's name with its addresses, or an empty string if the host is an address.
+  [[nodiscard]] std::string DescribeName() const;
   /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
   [[nodiscard]] bool IsListening() const;
 

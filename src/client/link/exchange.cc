@@ -56,10 +56,14 @@ std::string Exchange::TimeoutText(Micros took) const {
     nodes = text::NodesText(running) + (running.size() == 1 ? " is" : " are") +
             " connected but did not complete the request" + (dead.empty() ? "" : "; ");
   }
+  std::string addresses;
+  for (const NodeId node : dead) {
+    addresses += links_->at(node).TriedAddresses();
+  }
   nodes += dead.empty() ? "" : text::NodesText(dead) + " did not answer";
   return (nodes.empty() ? "tried " + text::NodesText(route_.tried()) + " for "
                         : nodes + " within ") +
-         text::SecondsText(took);
+         text::SecondsText(took) + addresses;
 }
 
 std::vector<OperationResult> Exchange::RunBatch(const std::vector<Operation>& operations,

@@ -158,9 +158,15 @@ bool Link::Connected() { return transport_ != nullptr && transport_->Connected()
 
 Status Link::NoAnswer() {
   return Status::Unavailable(config::NodeText(address_) +
-                             (Connected() ? " is connected but does not answer"
-                                          : " does not answer; is `cairn server " +
-                                                std::to_string(node()) + "` running there?"));
+                             (Connected()
+                                  ? " is connected but does not answer"
+                                  : " does not answer" + TriedAddresses() + "; is `cairn server " +
+                                        std::to_string(node()) + "` running there?"));
+}
+
+std::string Link::TriedAddresses() const {
+  const std::string name = transport_ == nullptr ? "" : transport_->DescribeName();
+  return name.empty() ? "" : "; tried " + name;
 }
 
 void Link::Close() {

@@ -59,6 +59,8 @@ class Link {
   [[nodiscard]] bool IsResolving() const {
     return transport_ != nullptr && transport_->IsResolving();
   }
+  /// Returns "; tried NAME:PORT (ADDRESSES)" for an error, or an empty string if the host is no name.
+  [[nodiscard]] std::string TriedAddresses() const;
   /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
   [[nodiscard]] bool IsListening() const {
     return transport_ != nullptr && transport_->IsListening();

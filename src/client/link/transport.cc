@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <filesystem>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -28,6 +29,7 @@ class LinkTransport final : public Transport {
   bool Connected() override { return link_->Connected(); }
   std::optional<Micros> ProgressAt() override { return link_->ProgressAt(); }
   bool IsResolving() const override { return link_->IsResolving(); }
+  std::string DescribeName() const override { return link_->DescribeName(); }
   bool IsListening() const override { return link_->IsListening(); }
   void MeantFor(const Hash& formed) override { link_->MeantFor(formed); }
   [[nodiscard]] ClientLink* link() const { return link_.get(); }
@@ -67,13 +69,33 @@ void WaitForAny(const std::vector<Transport*>& transports, Micros until) {
   ClientLink::WaitForAny(links, std::chrono::microseconds(until > now ? until - now : 0));
 }
 
+/// Returns the paths whose owners this process accepts as the node's user. Nodes serve root, so root
+/// accepts the user who controls the cluster file, or to whom it has given the node's directories.
+std::vector<std::string> PathsOfNodeUser(const std::string& cluster_file, NodeId node) {
+  namespace fs = std::filesystem;
+  if (::geteuid() != 0) {
+    return {};
+  }
+  std::error_code error;
+  const std::string name = "node" + std::to_string(node);
+  const fs::path folder = fs::canonical(fs::path(cluster_file).parent_path(), error);
+  // systemd gives the first of these to the user of cairn@.service.
+  std::vector<std::string> paths = {"/run/cairn-" + name, "/var/lib/cairn", folder,
+                                    fs::canonical(cluster_file, error)};
+  if ((fs::status(folder, error).permissions() & fs::perms::others_write) == fs::perms::none) {
+    paths.push_back(folder / name);
+  }
+  return paths;
+}
+
 }  // namespace
 
 Environment RealEnvironment(const config::Cluster& cluster) {
   Environment environment;
   environment.connect =
       [name = cluster.name, hash = chain::MakeGenesis(config::ParametersOf(cluster))->hash,
-       own = cluster.own, insecure = cluster.insecure, context = std::shared_ptr<ClientContext>()](
+       own = cluster.own, insecure = cluster.insecure, path = cluster.path,
+       context = std::shared_ptr<ClientContext>()](
           const config::NodeAddress& node) mutable -> Result<std::unique_ptr<Transport>> {
     if (context == nullptr) {
       Result<std::shared_ptr<ClientContext>> opened = ClientContext::Open();
@@ -85,10 +107,11 @@ Environment RealEnvironment(const config::Cluster& cluster) {
     const auto keys = own != nullptr && node.key
                           ? std::optional(net::DialKeys{own->link, *node.key})
                           : std::nullopt;
-    // Any user can listen at the port of a stopped node. Root is a client of every user's nodes.
-    const bool checks_owner = !keys && !insecure && ::geteuid() != 0;
+    // Any user can listen at the port of a stopped node.
+    const auto owners =
+        keys || insecure ? std::nullopt : std::optional(PathsOfNodeUser(path, node.id));
     Result<std::unique_ptr<ClientLink>> link =
-        ClientLink::Open(node.host, node.client_port, hash, name, context, keys, checks_owner);
+        ClientLink::Open(node.host, node.client_port, hash, name, context, keys, owners);
     if (!link.ok()) {
       return link.status();
     }

@@ -32,6 +32,8 @@ class Transport {
   [[nodiscard]] virtual std::optional<Micros> ProgressAt() { return std::nullopt; }
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] virtual bool IsResolving() const { return false; }
+  /// Returns the host's name with its addresses, or an empty string if the host is an address.
+  [[nodiscard]] virtual std::string DescribeName() const { return ""; }
   /// Whether a process listens at the node's port, even if it does not answer. May take 200 ms.
   [[nodiscard]] virtual bool IsListening() const { return false; }
   /// Later calls name the cluster by the hash of its block 1.

@@ -74,14 +74,20 @@ Result<std::unique_ptr<Dealer>> Dealer::Open(SocketSet* sockets, const std::stri
     }
     // With a source address, ZeroMQ sets SO_REUSEADDR. A local node can then still listen on its
     // port, even if the kernel has chosen that port for this connection.
+    // For any source but "*", it lists the interfaces, and aborts if the system lacks netlink.
     const bool ipv6 = address.find(':') != std::string::npos;
     socket.set(zmq::sockopt::ipv6, ipv6);
-    socket.connect((ipv6 ? "tcp://[::]:0;[" + address + "]:" : "tcp://0.0.0.0:0;" + address + ":") +
+    socket.connect("tcp://[*]:0;" + (ipv6 ? "[" + address + "]" : address) + ":" +
                    std::to_string(port));
     return dealer;
   } catch (const zmq::error_t& error) {
     return Status::Other(error.what());
   }
+}
+
+bool Dealer::IsOutdated(HostLookup* host) const {
+  const Result<std::string> address = host->Address({}, fd_ >= 0 ? address_ : "");
+  return address.ok() && address.value() != address_;
 }
 
 void Dealer::Poll() {

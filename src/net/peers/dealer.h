@@ -18,6 +18,7 @@
 #include "net/codec/wire.h"
 #include "net/peers/credit.h"
 #include "net/peers/socket_set.h"
+#include "net/wire/host_lookup.h"
 
 namespace cairn::net {
 
@@ -62,6 +63,8 @@ class Dealer {
   void Poll();
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] const std::string& address() const { return address_; }
+  /// Returns whether the host should now be dialled at another address. Call it while connecting.
+  [[nodiscard]] bool IsOutdated(HostLookup* host) const;
 
   [[nodiscard]] PolledSocket& socket() { return socket_; }
   /// Returns the counter of the bytes that ZeroMQ has not yet passed to the kernel.

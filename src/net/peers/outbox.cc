@@ -17,6 +17,8 @@ constexpr auto kRedialInterval = std::chrono::milliseconds(50);
 // Each consecutive refusal adds to the backoff, because an attempt costs both sides a handshake.
 constexpr Micros kRedialBackoffStep = 25'000;
 constexpr Micros kMaxRedialBackoff = kSecond;
+// A name's addresses are logged once per outage, after this time without a connection.
+constexpr Micros kNoLinkWarningDelay = 5 * kSecond;
 // A longer gap between two ticks means that the loop was stalled.
 constexpr auto kMaxOutboxClockStep = std::chrono::milliseconds(200);
 // How often a socket is read even though it has not signalled and no echo is expected.
@@ -78,14 +80,16 @@ void Outbox::Connect(const std::vector<PeerAddress>& routes) {
     Peer& old = before[address.id];
     Peer& peer = peers_[address.id];
     peer.id = address.id;
+    peer.warn_at = old.id == 0 ? clock_ + kNoLinkWarningDelay : old.warn_at;
     if (address.host.empty() || std::ranges::count(peer.routes, address, &Route::address) > 0) {
       continue;
     }
     // Keeps the host's resolved address, because its name server may be down.
     const auto known = std::ranges::find_if(
         old.routes, [&](const Route& route) { return route.address.host == address.host; });
-    peer.routes.push_back(
-        {address, known == old.routes.end() ? HostLookup(address.host) : known->host});
+    peer.routes.push_back({address, known == old.routes.end()
+                                        ? HostLookup(address.host, address.peer_port)
+                                        : known->host.AtPort(address.peer_port)});
     if (const auto same = std::ranges::find(old.routes, address, &Route::address);
         same != old.routes.end()) {
       peer.routes.back().lanes = std::move(same->lanes);
@@ -115,7 +119,7 @@ std::string Outbox::AddressesOf(NodeId id) const {
   std::string text;
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
     for (const Route& route : peer->second.routes) {
-      if (const std::string at = HostAndPort(route.address);
+      if (const std::string at = route.host.Describe();
           (" " + text + " ").find(" " + at + " ") == std::string::npos) {
         text += (text.empty() ? "" : " or ") + at;
       }
@@ -164,6 +168,15 @@ void Outbox::Tick(Peer* peer) {
     }
     found = route.responder == Responder::kExpectedPeer && route.IsOpen();
   }
+  if (peer->Best() != nullptr) {
+    peer->warn_at = clock_ + kNoLinkWarningDelay;
+  } else if (peer->warn_at && clock_ >= *peer->warn_at &&
+             std::ranges::any_of(peer->routes, &HostLookup::is_name, &Route::host)) {
+    peer->warn_at.reset();
+    const system::ScopedLogPeers log_peer{peer->id};
+    limiter_->Warn("no link to node " + std::to_string(peer->id) + " at " + AddressesOf(peer->id) +
+                   ": check that it runs, and listens at an address that this machine reaches");
+  }
 }
 
 void Outbox::Tick(Route* route, Connection* connection) {
@@ -176,11 +189,12 @@ void Outbox::Tick(Route* route, Connection* connection) {
     connection->with_keys = !connection->with_keys;
     connection->retry_at = clock_ + connection->backoff;
     connection->backoff = std::min(connection->backoff + kRedialBackoffStep, kMaxRedialBackoff);
-  } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting) {
-    const Result<std::string> address = route->host.Address();
-    if (!address.ok() || address.value() == connection->dealer->address()) {
-      return;
-    }
+  } else if (connection->dealer && connection->dealer->state() == Dealer::State::kConnecting &&
+             !connection->dealer->IsOutdated(&route->host)) {
+    return;
+  }
+  if (connection->dealer) {
+    route->host.Avoid(connection->dealer->address());
   }
   // Another process may listen there next. A wrong responder is remembered until it disconnects.
   if (route->responder == Responder::kExpectedPeer ||
@@ -256,6 +270,7 @@ void Outbox::Poll(Route* route, bool read_all) {
       limiter_->Warn("what answers at the address of node " + std::to_string(route->address.id) +
                      " is no peer port of cairn: compare the addresses in the cluster files");
       route->responder = Responder::kUnexpected;
+      route->host.Avoid(dealer->address());
       connection.dealer.reset();
     }
   }

@@ -64,7 +64,7 @@ class Outbox {
   [[nodiscard]] bool HasPeer(NodeId id) const { return peers_.contains(id); }
   /// Returns whether a connection is open that is not known to lead to another node.
   [[nodiscard]] bool Reaches(NodeId id) const;
-  /// Returns the addresses at which the peer is dialled, as "host:port or host:port", or "".
+  /// Returns the addresses at which the peer is dialled, as in HostLookup::Describe, or "".
   [[nodiscard]] std::string AddressesOf(NodeId id) const;
 
   /// Implements PeerNetwork::Send. Skips unknown nodes, and links cut by a fault (links.h).
@@ -121,6 +121,7 @@ class Outbox {
   struct Peer {
     NodeId id = 0;
     std::vector<Route> routes = {};
+    std::optional<Micros> warn_at = {};  // By clock_: when to log that no route is open.
 
     /// Returns the route that messages use, or null if none is open.
     [[nodiscard]] const Route* Best() const;

@@ -49,7 +49,8 @@ void RemovalNotifier::OnContact(const FormerPeer& former) {
   }
   const std::pair name(former.address.id, former.until);
   if (!targets_.contains(name)) {
-    targets_.emplace(name, Target{former, HostLookup(former.address.host)});
+    targets_.emplace(name,
+                     Target{former, HostLookup(former.address.host, former.address.peer_port)});
   }
   targets_.at(name).last_contact = std::chrono::steady_clock::now();
 }
@@ -87,6 +88,9 @@ void RemovalNotifier::Poll(Target* target) {
   const Dealer::State state = target->dealer->state();
   if (replies > kMaxNoticeReplies || state == Dealer::State::kRefused ||
       state == Dealer::State::kEnded) {
+    target->host.Avoid(target->dealer->address());
+    target->dealer.reset();
+  } else if (state == Dealer::State::kConnecting && target->dealer->IsOutdated(&target->host)) {
     target->dealer.reset();
   }
 }

@@ -2,7 +2,6 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -11,6 +10,8 @@
 
 namespace cairn::net {
 namespace {
+
+constexpr std::size_t kMaxAddressesPerFamily = 8;
 
 struct FreeAddresses {
   void operator()(addrinfo* list) const { freeaddrinfo(list); }
@@ -23,7 +24,7 @@ Status Unresolved(const std::string& host, int error) {
 
 }  // namespace
 
-Result<std::string> ResolveAddress(const std::string& host) {
+Result<std::vector<std::string>> ResolveAddresses(const std::string& host) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
@@ -32,40 +33,27 @@ Result<std::string> ResolveAddress(const std::string& host) {
     return Unresolved(host, error);
   }
   const std::unique_ptr<addrinfo, FreeAddresses> list(found);
-  const addrinfo* chosen = list.get();
-  for (const addrinfo* each = list.get(); each != nullptr; each = each->ai_next) {
-    if (each->ai_family == AF_INET) {
-      chosen = each;
-      break;
+  std::vector<std::string> addresses;
+  for (const int family : {AF_INET, AF_INET6}) {
+    const std::size_t limit = addresses.size() + kMaxAddressesPerFamily;
+    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+      std::array<char, NI_MAXHOST> text{};
+      if (each->ai_family == family && addresses.size() < limit &&
+          getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST) == 0) {
+        addresses.emplace_back(text.data());
+      }
     }
   }
-  std::array<char, NI_MAXHOST> text{};
-  if (const int error = getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text.data(), text.size(),
-                                    nullptr, 0, NI_NUMERICHOST);
-      error != 0) {
-    return Unresolved(host, error);
+  if (addresses.empty()) {
+    return Unresolved(host, EAI_NONAME);
   }
-  return std::string(text.data());
+  return addresses;
 }
 
-bool IsListening(const std::string& address, std::uint16_t port) {
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) {
-    return false;
-  }
-  const std::unique_ptr<addrinfo, FreeAddresses> list(found);
-  const int probe = ::socket(list->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (probe < 0) {
-    return false;
-  }
-  const timeval limit{.tv_sec = 0, .tv_usec = 200'000};
-  const bool connects = ::setsockopt(probe, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
-                        ::connect(probe, list->ai_addr, list->ai_addrlen) == 0;
-  ::close(probe);
-  return connects;
+Result<std::string> ResolveAddress(const std::string& host) {
+  const Result<std::vector<std::string>> addresses = ResolveAddresses(host);
+  return addresses.ok() ? Result<std::string>(addresses->front()) : addresses.status();
 }
 
 std::string Endpoint(const std::string& host, std::uint16_t port) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/common/status.h"
 #include "base/common/types.h"
@@ -27,13 +28,11 @@ struct DialKeys {
   keys::PublicKey server;  ///< Nobody else can answer.
 };
 
-/// The IP address of a host name (or address), IPv4 if there is one.
-/// Other, with what to do, if the name is unknown.
+/// Returns the IP addresses of a host, at most 8 of each family, and IPv4 first. Returns kOther with
+/// advice if the name is unknown. To dial a host, use HostLookup.
+[[nodiscard]] Result<std::vector<std::string>> ResolveAddresses(const std::string& host);
+/// Returns the first of these addresses, at which a node of that host listens.
 [[nodiscard]] Result<std::string> ResolveAddress(const std::string& host);
-
-/// Whether the IP address accepts a TCP connection within 200 ms. The kernel accepts it even while the
-/// listening process is stalled.
-[[nodiscard]] bool IsListening(const std::string& address, std::uint16_t port);
 
 /// "tcp://127.0.0.1:5101", "tcp://[::1]:5101".
 [[nodiscard]] std::string Endpoint(const std::string& host, std::uint16_t port);

@@ -3,6 +3,7 @@
 #include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include <memory>
 
 #include "base/common/return_if_error.h"
+#include "base/system/file.h"
 #include "net/wire/endpoint.h"
 
 namespace cairn::net {
@@ -43,8 +45,13 @@ std::unique_ptr<addrinfo, FreeAddress> ParseIpAddress(const std::string& address
   return std::unique_ptr<addrinfo, FreeAddress>(found);
 }
 
+// With SO_REUSEADDR, a closed connection does not keep a node from listening at its port.
 int NewSocket(const addrinfo& address) {
-  return ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const int fd = ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd >= 0) {
+    SetSocketOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  }
+  return fd;
 }
 
 // Closes the socket, keeps errno, and returns -1.
@@ -65,9 +72,6 @@ int OpenListeningSocket(const std::string& address, std::uint16_t port) {
     return -1;
   }
   const int fd = NewSocket(*at);
-  if (fd >= 0) {
-    SetSocketOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  }
   const bool listens =
       fd >= 0 && ::bind(fd, at->ai_addr, at->ai_addrlen) == 0 && ::listen(fd, kBacklog) == 0;
   return listens ? fd : CloseAndFail(fd);
@@ -85,14 +89,19 @@ Result<int> ListenAt(const std::string& host, std::uint16_t port, const std::str
   return fd;
 }
 
-int StartConnection(const std::string& host, std::uint16_t port) {
-  const Result<std::string> address = ResolveAddress(host);
-  const auto at = ParseIpAddress(address.ok() ? address.value() : "", port);
+int StartConnection(const std::string& address, std::uint16_t port) {
+  const auto at = ParseIpAddress(address, port);
   const int fd = at == nullptr ? -1 : NewSocket(*at);
   if (fd >= 0) {
     (void)::connect(fd, at->ai_addr, at->ai_addrlen);
   }
   return fd;
+}
+
+bool IsListening(const std::string& address, std::uint16_t port) {
+  const system::FileDescriptor probe(StartConnection(address, port));
+  pollfd item{probe.get(), POLLOUT, 0};
+  return probe.valid() && ::poll(&item, 1, 200) == 1 && item.revents == POLLOUT;
 }
 
 TcpCounters CountersOf(int fd) {

@@ -15,8 +15,12 @@ namespace cairn::net {
 /// port's name in the cluster file, such as "peer_port", for the error message.
 [[nodiscard]] Result<int> ListenAt(const std::string& host, std::uint16_t port,
                                    const std::string& setting);
-/// Returns a non-blocking socket that has begun to connect, or -1. The first send reports failure.
-[[nodiscard]] int StartConnection(const std::string& host, std::uint16_t port);
+/// Returns a non-blocking socket that has begun to connect to the IP address, or -1. The first send
+/// reports failure, and `poll` then reports more than POLLOUT.
+[[nodiscard]] int StartConnection(const std::string& address, std::uint16_t port);
+/// Whether the IP address accepts a TCP connection within 200 ms. The kernel accepts it even while the
+/// listening process is stalled.
+[[nodiscard]] bool IsListening(const std::string& address, std::uint16_t port);
 /// Sets TCP_NODELAY, and the keep-alive and timeout options that detect a vanished peer.
 void TuneConnection(int fd);
 /// The bytes that count as progress of a transfer. One second's pings and pongs are fewer.

@@ -148,11 +148,11 @@ void ConnectionWatch::Poll() {
   }
 }
 
-bool ConnectionWatch::HasLocalOwner() {
+bool ConnectionWatch::HasLocalOwner(const std::vector<std::string>& paths) {
   const std::lock_guard lock(mutex_);
   ReadEvents();
   if (fd_ >= 0 && !has_local_owner_) {
-    const Status owner = CheckLocalUser(fd_);
+    const Status owner = CheckLocalUser(fd_, paths);
     has_local_owner_ = owner.ok();
     if (owner.code() == Code::kDenied) {
       refusal_ = Refusal::kOtherUser;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 #include <zmq.hpp>
 
 #include "base/common/status.h"
@@ -53,9 +54,9 @@ class ConnectionWatch {
     kNoKeys,     ///< The other side has no keys, and this one has.
     kOtherUser,  ///< HasLocalOwner has found another owner, or can't identify the owner.
   };
-  /// Returns true if this process's user or root owns the other end of the newest connection. Call
+  /// Returns true if the newest connection passes CheckLocalUser with these `paths`. Call
   /// it for each frame, because ZeroMQ reconnects by itself. A true result needs no second look-up.
-  [[nodiscard]] bool HasLocalOwner();
+  [[nodiscard]] bool HasLocalOwner(const std::vector<std::string>& paths);
   /// Returns and forgets the latest refusal. A successful handshake also erases it.
   [[nodiscard]] Refusal TakeRefusal();
   /// Returns when the handshake or a transfer last advanced, by the monotonic clock, or 0 if it has not.

@@ -23,14 +23,16 @@ Result<std::string> Await(HostLookup& lookup) {
 
 TEST(HostLookupTest, AnAddressIsItsOwnAnswer) {
   for (const std::string address : {"127.0.0.1", "::1"}) {
-    EXPECT_EQ(HostLookup(address).Address().value(), address);
+    EXPECT_EQ(HostLookup(address, 1).Address().value(), address);
   }
+  EXPECT_EQ(HostLookup("127.0.0.1", 1).AtPort(2).Describe(), "127.0.0.1:2");
 }
 
 TEST(HostLookupTest, ANameIsFoundWithoutWaitingForIt) {
-  HostLookup known("localhost");
+  HostLookup known("localhost", 0);
   EXPECT_EQ(Await(known).value(), "127.0.0.1");
-  HostLookup impossible(std::string(100, 'x'));  // RFC 1035: no name server is asked
+  EXPECT_EQ(known.AtPort(1).Describe().rfind("localhost:1 (127.0.0.1", 0), 0U);
+  HostLookup impossible(std::string(100, 'x'), 1);  // RFC 1035: no name server is asked
   EXPECT_TRUE(Contains(Await(impossible).status(), "has no address"));
 }
 
