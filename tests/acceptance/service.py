@@ -214,6 +214,34 @@ echo "root: $(cairn get key)"
 setpriv --reuid=65534 --regid=65534 --clear-groups cairn get key || echo "another user: exit code $?"
 """
 
+# The volume and the cluster key of docs/operate/deploy.md. A bind mount plays the volume.
+VOLUME = r"""mkdir -m 700 /volume
+echo "/volume /var/lib/private/cairn none bind 0 0" >/etc/fstab
+systemctl daemon-reload
+cairn init /etc/cairn --nodes 2 --keys >&2
+systemctl start cairn@{1,2}
+cairn put key value
+echo "on the volume:" $(ls /volume)
+key=$(cairn key) && sed -i "/^\[cluster\]/a key = \"$key\"" /etc/cairn/cluster.toml
+reload
+systemctl stop cairn@{1,2} var-lib-private-cairn.mount
+
+echo "missing /var/lib/private/cairn nosuchfs defaults 0 0" >/etc/fstab
+systemctl daemon-reload
+timeout 20 systemctl start cairn@1 || echo "if the mount fails: $(of 1 ActiveState)"
+
+: >/etc/fstab
+systemctl daemon-reload
+systemctl start --no-block cairn@{1,2}
+await '[[ $(of 1 StatusText) == *"waiting to join"* && $(of 2 StatusText) == *"waiting to join"* ]]'
+systemctl stop cairn@{1,2}
+
+echo "/volume /var/lib/private/cairn none bind 0 0" >/etc/fstab
+systemctl daemon-reload
+systemctl start cairn@{1,2}
+echo "mounted again: $(cairn get key)"
+"""
+
 BACKUPS = r"""cd /root
 cairn put key first
 systemctl enable --now cairn-backup.timer
@@ -273,6 +301,10 @@ class Service(unittest.TestCase):
             "no start without its key",
             "LoadCredential=node.key:/etc/cairn/keys/node1.key",
         ])
+
+    def test_nodes_without_their_volume_form_no_new_cluster(self):
+        self.check(VOLUME, ["on the volume: node1 node2", "reload: ok",
+                            "if the mount fails: inactive", "mounted again: value"])
 
     def test_the_backup_service_makes_backups_that_restore(self):
         for setup in (BACKUP_KEY, NO_BACKUP_KEY):

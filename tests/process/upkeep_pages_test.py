@@ -53,6 +53,17 @@ class UpkeepPages(ProcessTest):
         self.cluster.start()
         steady_leader(self.cluster)
 
+    def test_a_deployed_cluster_does_not_form_anew_without_its_data(self):
+        cluster = self.cluster.form()
+        steps = commands_in("deploy", "Three machines").splitlines()
+        self.shell("\n".join(step for step in steps if "cluster-key.txt" in step))
+        cluster.kill()
+        for node in cluster.nodes.values():
+            shutil.rmtree(node.data)
+        cluster.start()
+        for node in cluster.nodes.values():
+            self.assertEqual(node.says("waiting to join|the cluster key is")[0], "waiting to join")
+
     def test_backups_are_made_verified_and_restored(self):
         cluster = self.cluster.form()
         cluster.put("color", "green")

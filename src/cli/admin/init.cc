@@ -208,6 +208,8 @@ std::string RemoteStartInstructions(const InitPlan& plan) {
          "  sudo install -D -m 644 cluster.toml /etc/cairn/cluster.toml\n"
          "  sudo install -D -m 600 nodeN.key /etc/cairn/keys/nodeN.key && rm nodeN.key\n"
          "  sudo systemctl enable --now cairn@N\n\n"
+         "Once the cluster has formed, add the output of `cairn key` as `key` to [cluster] in all\n"
+         "copies of the file, so that nodes whose data is missing never form a new cluster.\n\n"
          "Without systemd, run `cairn server N --config cluster.toml --key nodeN.key` instead.\n"
          "The ports for HTTP and etcd's API are commented out, because they need certificates: "
          "see\n"
