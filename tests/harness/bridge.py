@@ -1,6 +1,7 @@
 """A cluster whose nodes each have a network namespace, and are joined by a bridge. The bridge and
 the clients are in one more namespace, so nothing touches the machine's own network."""
 
+import ctypes
 import re
 import subprocess
 import unittest
@@ -44,6 +45,17 @@ class Bridge:
     def set_mtu(self, node_id, mtu):
         """Changes the node's port of the bridge. Its host keeps 1500, and learns of no drop."""
         self._ip(self._hub, f"link set port{node_id} mtu {mtu}")
+
+    def isolate_nodes(self):
+        """Lets the bridge pass packets only between a node and the clients."""
+        self._ip(self._hub, *(f"link set port{node_id} type bridge_slave isolated on"
+                              for node_id in self._namespaces))
+
+    def enter(self):
+        """Moves the calling thread into the clients' namespace for good."""
+        with open(f"/proc/{self._hub}/ns/net", "rb") as namespace:
+            assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0, "setns has failed"
+        self._cluster.client_wrap = ()
 
     def _connect(self, node_id):
         namespace = self._new_namespace()
