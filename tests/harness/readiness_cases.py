@@ -165,8 +165,8 @@ def _fill_directories(cluster, layout):
     oracle = _form(cluster)
     # Without the key, nodes that have all lost their directories rightly form a new cluster.
     cluster.pin_key()
-    oracle.write(TILE)
     if layout == "pruned":
+        oracle.write(TILE)
         done = cluster.cairn("prune", "--yes", "--no-wait", "--json")
         assert done.code == 0, done
         for node_id in cluster.nodes:

@@ -109,8 +109,8 @@ class Oracle:
     def read_all(self, node_ids):
         """Checks all values at each of these nodes that answers. Returns the keys that exist."""
         for node_id, size in itertools.product(node_ids, (SMALL, LARGE)):
-            with contextlib.suppress(Refused, TimeoutError):
-                asyncio.run(asyncio.wait_for(self.range(node_id, size), PATIENCE))
+            with contextlib.suppress(Refused):
+                asyncio.run(self.range(node_id, size))
         return self.required
 
     def status_fails(self):
@@ -127,17 +127,20 @@ class Oracle:
                       for peer in re.findall(r'(?m)^cairn_peer_stuck\{peer="(\d)".*\} 1$', metrics)]
         return links
 
-    async def call(self, node_id, path, request=None):
+    async def call(self, node_id, path, request=None, timeout=PATIENCE):
         """Returns the body of a reply with the status 200, and raises Refused otherwise."""
         host, port = self._host_of(node_id), self.cluster.etcd_port(node_id)
         body = json.dumps(request) if request else ""
         head = f"{'POST' if request else 'GET'} {path} HTTP/1.0\r\nHost: {host}:{port}\r\n"
         try:
             reader, writer = await asyncio.open_connection(host, port)
+            # asyncio.wait_for can swallow a cancellation before Python 3.12.
+            timer = asyncio.get_running_loop().call_later(timeout, writer.transport.abort)
             try:
                 writer.write(f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode())
                 head, _, reply = (await reader.read()).partition(b"\r\n\r\n")
             finally:
+                timer.cancel()
                 writer.transport.abort()
         except OSError as error:
             raise Refused(str(error)) from None
@@ -251,9 +254,9 @@ class _Trial:
         stopwatch = Stopwatch()
         while True:
             try:
-                await asyncio.wait_for(self._oracle.call(node.id, "/readyz"), UNREADY)
+                await self._oracle.call(node.id, "/readyz", timeout=UNREADY)
                 is_ready = True
-            except (Refused, TimeoutError) as error:
+            except Refused as error:
                 is_ready, node.reason = False, str(error)
             if is_ready != node.is_ready:
                 self._round += node.is_ready is not None and self._elapsed < WINDOW

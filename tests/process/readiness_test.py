@@ -15,7 +15,8 @@ REGRESSIONS = ["link:large-loss:follower:to:leader", "copy:123:in-turn:down:3-af
 
 def sample(names, count):
     """Ranks by a hash, so that a new kind of file leaves the rest of the sample as it is."""
-    return sorted(names, key=lambda name: hashlib.sha256(f"{SEED} {name}".encode()).digest())[:count]
+    ranked = sorted(names, key=lambda name: hashlib.sha256(f"{SEED} {name}".encode()).digest())
+    return ranked[:count]
 
 
 class _Cases(unittest.TestCase):
