@@ -39,15 +39,17 @@ HOLD = 3
 
 @contextlib.contextmanager
 def _cluster():
-    cluster = Cluster(3, etcd=True)
+    """Yields a cluster, and an ExitStack that ends after a failure has been described."""
+    cluster, stack = Cluster(3, etcd=True), contextlib.ExitStack()
     try:
-        yield cluster
+        yield cluster, stack
     except AssertionError as error:
         status = cluster.cairn("status", "--timeout", "5")
         raise AssertionError(f"{error}\n--- cairn status: exit code {status.code}\n{status.text}"
                              f"{status.err}{cluster.tails()}") from error
     finally:
-        cluster.close()
+        with contextlib.closing(cluster):
+            stack.close()
 
 
 def _step(text):
@@ -87,7 +89,7 @@ def _judge_until_healed(oracle, heal):
 
 
 def no_fault():
-    with _cluster() as cluster:
+    with _cluster() as (cluster, _):
         _form(cluster).judge_sound(hold=WINDOW)
 
 
@@ -111,17 +113,17 @@ def link_cases():
 
 
 def link_fault(kind, role, way, peers):
-    with _cluster() as cluster:
+    with _cluster() as (cluster, stack):
         bridge = Bridge(cluster)
-        with contextlib.closing(PacketFaults(bridge, cluster.nodes)) as faults:
-            oracle = _form(cluster, host_of=bridge.host)
-            ids = _ids(cluster, f"{role}+{peers}")
-            split = cluster.size if role == "all" else 1
-            pairs = [(a, b) for a in ids[:split] for b in ids[split:] if a != b]
-            links = pairs * (way != "from") + [(b, a) for a, b in pairs] * (way != "to")
-            _step(f"{kind} on the links {sorted(set(links))}")
-            faults.apply(links, PACKET_RULES[kind])
-            _judge_until_healed(oracle, faults.heal)
+        faults = stack.enter_context(contextlib.closing(PacketFaults(bridge, cluster.nodes)))
+        oracle = _form(cluster, host_of=bridge.host)
+        ids = _ids(cluster, f"{role}+{peers}")
+        split = cluster.size if role == "all" else 1
+        pairs = [(a, b) for a in ids[:split] for b in ids[split:] if a != b]
+        links = pairs * (way != "from") + [(b, a) for a, b in pairs] * (way != "to")
+        _step(f"{kind} on the links {sorted(set(links))}")
+        faults.apply(links, PACKET_RULES[kind])
+        _judge_until_healed(oracle, faults.heal)
 
 
 # --- disks
@@ -136,8 +138,7 @@ def disk_cases():
 
 
 def disk_fault(kind, roles):
-    with contextlib.ExitStack() as stack:
-        cluster = stack.enter_context(_cluster())
+    with _cluster() as (cluster, stack):
         disks = {}
         for node in cluster.nodes.values() if kind in FREE_BYTES else ():
             disks[node.id] = SmallDisk(node.data)
@@ -147,8 +148,8 @@ def disk_fault(kind, roles):
         for node_id in _ids(cluster, roles):
             _step(f"the disk of node {node_id} is {kind}")
             if kind in FREE_BYTES:
-                disks[node_id].fill(FREE_BYTES[kind])
-                repairs.append(disks[node_id].empty)
+                disks[node_id].resize(FREE_BYTES[kind])
+                repairs.append(functools.partial(disks[node_id].resize, 2 * RESERVE))
             else:
                 repairs.append(slow_down(cluster[node_id], SYNC_SECONDS[kind]))
         _judge_until_healed(oracle, lambda: [repair() for repair in repairs])
@@ -201,7 +202,7 @@ def _list_directory(node):
 
 @functools.cache
 def file_cases(layout):
-    with _cluster() as cluster:
+    with _cluster() as (cluster, _):
         _fill_directories(cluster, layout)
         names = set.intersection(*(set(_list_directory(node)) for node in cluster.nodes.values()))
     return [f"file:{layout}:{name}:{action}:{rest}" for name in sorted(names) for action in ACTIONS
@@ -245,8 +246,7 @@ def file_fault(layout, name, action, roles, ending, hold=0):
     if the nodes have vouched for their files: they acknowledged a write that went into a lost
     file, stopped without an error, or still looked sound after 30 s. Otherwise it may refuse to
     serve, and only an old copy on all nodes may lose the writes that it lacks."""
-    with contextlib.ExitStack() as stack:
-        cluster = stack.enter_context(_cluster())
+    with _cluster() as (cluster, stack):
         oracle = _fill_directories(cluster, layout)
         nodes = [cluster[node_id] for node_id in _ids(cluster, roles)]
         in_copies = set(oracle.required)
@@ -304,7 +304,7 @@ def copy_cases():
 
 def copy_fault(ids, timing, others, start):
     """Rule (d). A write may be lost only if a majority of the nodes that start first lacks it."""
-    with _cluster() as cluster:
+    with _cluster() as (cluster, _):
         oracle = _form(cluster)
         cluster.lead(1)
         copies, stored = {}, {}

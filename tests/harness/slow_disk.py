@@ -5,7 +5,7 @@ import re
 import subprocess
 import unittest
 
-from harness.cluster import wait_until
+from harness.cluster import die_with_the_tests, wait_until
 from harness.tools import require
 
 MICROSECONDS = 1_000_000
@@ -17,7 +17,7 @@ def slow_down(node, seconds):
         [require("strace"), "-f", "-q", "-p", str(node.process.pid), "-e", "trace=fdatasync",
          "-e", f"inject=fdatasync:delay_enter={int(seconds * MICROSECONDS)}",
          "-o", str(node.cluster.directory / f"slow{node.id}.strace")],
-        stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, preexec_fn=die_with_the_tests))
     tasks = pathlib.Path(f"/proc/{node.process.pid}/task")
 
     def is_attached():

@@ -9,6 +9,7 @@ _LIBC = ctypes.CDLL(None, use_errno=True)
 _CLONE_NEWNS = 0x00020000
 _CLONE_NEWUSER = 0x10000000
 _MS_REC_PRIVATE = 0x4000 | 0x40000
+_MS_REMOUNT = 32
 _MNT_DETACH = 2
 MIB = 1 << 20
 # What limits.h calls kDiskReserveBytes and kDiskRoomBytes.
@@ -77,6 +78,16 @@ class SmallDisk:
                 except OSError as error:
                     if error.errno != errno.ENOSPC:
                         raise  # else a node has written since the question
+
+    def resize(self, free):
+        """Leaves that many bytes free. Unlike `fill`, this takes no memory and no time."""
+        while True:
+            facts = os.statvfs(self.path)
+            size = (facts.f_blocks - facts.f_bfree) * facts.f_frsize + free
+            if _LIBC.mount(None, self._at, None, _MS_REMOUNT, b"size=%d" % size) == 0:
+                return
+            # EINVAL means that a node has written more in the meantime.
+            assert ctypes.get_errno() == errno.EINVAL, os.strerror(ctypes.get_errno())
 
     def empty(self):
         self._filler.unlink()
