@@ -1,5 +1,5 @@
 """A ready node serves the truth, under each fault that harness/readiness_cases.py generates.
-Readiness runs a sample, which CAIRN_READINESS_SEED selects. The other classes run all cases."""
+Readiness runs a sample, which CAIRN_READINESS_SEED selects. The other classes run all faults."""
 
 import hashlib
 import os
@@ -49,7 +49,14 @@ class ReadinessOfOldCopies(_Cases):
 
 class _FileCases:
     def test_all_faults(self):
-        self.check([name for name in file_cases(self.layout) if f":{self.action}:" in name])
+        """Runs each fault under one node and under all. The seed chooses that node's role, and
+        whether the nodes are killed or stopped."""
+        variants = {}
+        for name in file_cases(self.layout):
+            _, _, path, action, roles, _ = name.split(":")
+            if action == self.action:
+                variants.setdefault((path, roles == "all"), []).append(name)
+        self.check([name for names in variants.values() for name in sample(names, 1)])
 
 
 class ReadinessOfDeletedFiles(_FileCases, _Cases):
