@@ -306,7 +306,7 @@ def copy_fault(ids, timing, others, start):
     """Rule (d). A write may be lost only if a majority of the nodes that start first lacks it."""
     with _cluster() as (cluster, _):
         oracle = _form(cluster)
-        cluster.lead(1)
+        wait_until("node 1 leads", lambda: cluster.cairn("member", "lead", "1").code == 0)
         copies, stored = {}, {}
         for node_id in map(int, ids):
             cluster.settle()

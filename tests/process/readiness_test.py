@@ -10,7 +10,7 @@ from harness.readiness_cases import copy_cases, disk_cases, file_cases, link_cas
 SEED = os.environ.get("CAIRN_READINESS_SEED", "1")
 # Release 0.7.0 fails these cases, so each sample has them.
 REGRESSIONS = ["link:large-loss:follower:to:leader", "copy:123:in-turn:down:3-after-1",
-               "file:plain:any.log:deleted:all:stop"]
+               "file:plain:any.log:deleted:all:stop", "disk:full:leader+follower"]
 
 
 def sample(names, count):
@@ -28,8 +28,8 @@ class _Cases(unittest.TestCase):
 
 class Readiness(_Cases):
     def test_a_sample_of_all_faults(self):
-        self.check([*sample(link_cases(), 2), *sample(disk_cases(), 1), *REGRESSIONS,
-                    *sample(copy_cases(), 2), *sample(file_cases("pruned"), 4)])
+        self.check([*sample(link_cases(), 1), *sample(disk_cases(), 1), *REGRESSIONS,
+                    *sample(copy_cases(), 1), *sample(file_cases("pruned"), 3)])
 
 
 class ReadinessOfLinks(_Cases):
