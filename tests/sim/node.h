@@ -132,6 +132,7 @@ struct SimulatedNode {
   bool moved_out = false;  // its address is that of its copy
   bool was_leading = false;
   bool terminates = false;
+  bool loses_files = false;     // Its next commit goes to a file without a name.
   bool is_quarantined = false;  // Its next start rebuilds a state that was found wrong.
   bool is_in_turn = false;      // The engine runs, or waits for a commit.
   Micros turn_began_at = 0;

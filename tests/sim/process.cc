@@ -83,6 +83,13 @@ bool Process::BeginCommit(const replica::LedgerWrite& write) {
   return is_in_background_;
 }
 
+Micros Process::EndCommit(const replica::LedgerWrite& /*write*/) {
+  if (std::exchange(node_.loses_files, false)) {
+    node_.replica->StopVoting();
+  }
+  return sync_;
+}
+
 void Process::BeforeVotes() {
   if (!World::IsCopy(id_) && !is_in_lost_era_ && !node_.replica->exit_reason()) {
     world_.CheckRules(id_, is_in_background() ? node_.replica->DecidedOnDisk()

@@ -27,7 +27,7 @@ class Process final : engine::TurnHost, engine::Clock, engine::Storage {
   void SetEra(const Hash& era) override;
   bool BeginCommit(const replica::LedgerWrite& write) override;
   [[nodiscard]] bool IsDurable() const override { return is_durable_; }
-  Micros EndCommit(const replica::LedgerWrite& /*write*/) override { return sync_; }
+  Micros EndCommit(const replica::LedgerWrite& write) override;
   std::optional<paxos::Blocks> ReadBlocks(const replica::ServeBlocks& serve) override;
   void AfterTakeEffects(const replica::Effects& effects) override;
   void BeforeVotes() override;

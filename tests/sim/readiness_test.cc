@@ -99,6 +99,7 @@ const std::map<std::string, std::function<void(World&, NodeId)>> kDiskFaults = {
     {"StalledSync", [](World& world, NodeId node) { world.SlowDisk(node, kFaultTime, kSecond); }},
     {"StalledFlush", [](World& world, NodeId node) { world.DelayLedgerFlush(node, kFaultTime); }},
     {"StalledState", [](World& world, NodeId node) { world.DelayStateWriter(node, kFaultTime); }},
+    {"LostFiles", [](World& world, NodeId node) { world.LoseFiles(node, kFaultTime); }},
     {"Full", [](World& world, NodeId node) { world.FillDisk(node, kFaultTime); }},
     {"FullWithoutReserve", [](World& world, NodeId node) { world.FillDisk(node, kFaultTime, 0); }}};
 

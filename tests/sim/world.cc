@@ -331,6 +331,12 @@ void World::SayAll(NodeId id, const std::vector<replica::Outbound>& messages) {
         Fail(*breach);
       }
     }
+    if (Up(id) && replica(id).has_stopped_voting() &&
+        (std::holds_alternative<paxos::Accepted>(message.message) ||
+         std::holds_alternative<paxos::Promise>(message.message) ||
+         std::holds_alternative<paxos::ProbeAck>(message.message))) {
+      Fail("R6: node " + std::to_string(id) + " votes, although its files are lost");
+    }
     CheckVersionOf(id, message);
     Deliver(id, message);
   }

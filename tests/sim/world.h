@@ -115,6 +115,9 @@ class World {
   void DelayLedgerFlush(NodeId node, Micros duration);
   /// For `duration`, the node's disk is full except for a reserve of `reserve` bytes of blocks.
   void FillDisk(NodeId node, Micros duration, std::size_t reserve = 1 << 20);
+  /// The node's files lose their names, which it notices at its next commit. It must then send no
+  /// vote. After `duration` it has restored the files, and restarts.
+  void LoseFiles(NodeId id, Micros duration);
   /// The present content of the node's disk, for RestoreDisk.
   [[nodiscard]] const Disk& Backup(NodeId node) const { return nodes_.at(node).disk; }
   /// Replaces the node's disk by an old copy while the node is down.

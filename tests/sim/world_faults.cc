@@ -244,6 +244,14 @@ void World::FillDisk(NodeId id, Micros duration, std::size_t reserve) {
   }
 }
 
+void World::LoseFiles(NodeId id, Micros duration) {
+  nodes_.at(id).loses_files = true;
+  At(now_ + duration, [this, id] {
+    nodes_.at(id).loses_files = false;
+    KillFor(id, 0);
+  });
+}
+
 void World::TakeFromReserve(NodeId id, replica::DiskSpace before,
                             const replica::LedgerWrite& write) {
   Node& node = nodes_.at(id);
