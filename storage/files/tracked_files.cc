@@ -48,17 +48,20 @@ struct FileTracker {
   std::string next_to_check;
 };
 
-// Never destroyed, because a database may stay open until exit.
-FileTracker& tracker = *new FileTracker;
+FileTracker& tracker() {
+  static auto* const leaked = new FileTracker;  // A database may stay open until exit.
+  return *leaked;
+}
+
 thread_local bool is_restoring = false;
 
 bool IsInTrackedDirectory(const std::string& path) {
-  return !tracker.root.empty() && (path + "/").starts_with(tracker.root + "/");
+  return !tracker().root.empty() && (path + "/").starts_with(tracker().root + "/");
 }
 
 bool MatchesTracked(const std::string& path, const char* pattern) {
   return IsInTrackedDirectory(path) &&
-         ::fnmatch(pattern, path.c_str() + tracker.root.size(), FNM_EXTMATCH) == 0;
+         ::fnmatch(pattern, path.c_str() + tracker().root.size(), FNM_EXTMATCH) == 0;
 }
 
 std::string FolderOf(const std::string& path) { return path.substr(0, path.rfind('/')); }
@@ -94,18 +97,18 @@ bool TrackOneFile(const std::string& path, bool is_new) {
     return false;
   }
   TrackOneFile(FolderOf(path), false);
-  const std::lock_guard lock(tracker.mutex);
+  const std::lock_guard lock(tracker().mutex);
   TrackedFile file;
   FileId id;
   const int error = ReadFileId(AT_FDCWD, path.c_str(), &id);
-  if (!tracker.files.contains(path) && (error == 0 || (is_new && error == ENOENT))) {
-    file.cost = needs_budget && tracker.budget > 0 ? 1 : 0;
-    tracker.budget -= file.cost;
+  if (!tracker().files.contains(path) && (error == 0 || (is_new && error == ENOENT))) {
+    file.cost = needs_budget && tracker().budget > 0 ? 1 : 0;
+    tracker().budget -= file.cost;
     if (is_always_held || file.cost > 0) {
       file.held = system::FileDescriptor(::open(path.c_str(), O_PATH | O_CLOEXEC));
     }
-    tracker.log = path.ends_with(".log") ? path : tracker.log;
-    tracker.files.emplace(path, std::move(file));
+    tracker().log = path.ends_with(".log") ? path : tracker().log;
+    tracker().files.emplace(path, std::move(file));
   }
   return error == 0;
 }
@@ -115,14 +118,14 @@ void ForgetFiles(const std::string& path) {
     return;
   }
   std::map<std::string, TrackedFile> forgotten;  // Closed after the lock is released.
-  const std::lock_guard lock(tracker.mutex);
-  forgotten.insert(tracker.files.extract(path));
-  for (auto file = tracker.files.lower_bound(path + "/");
-       file != tracker.files.end() && file->first.starts_with(path + "/");) {
-    forgotten.insert(tracker.files.extract(file++));
+  const std::lock_guard lock(tracker().mutex);
+  forgotten.insert(tracker().files.extract(path));
+  for (auto file = tracker().files.lower_bound(path + "/");
+       file != tracker().files.end() && file->first.starts_with(path + "/");) {
+    forgotten.insert(tracker().files.extract(file++));
   }
   for (const auto& [name, file] : forgotten) {
-    tracker.budget += file.cost;
+    tracker().budget += file.cost;
   }
 }
 
@@ -147,20 +150,21 @@ void TrackDirectory(const std::string& directory, std::function<void()> on_progr
     (void)::setrlimit(RLIMIT_NOFILE, &limits);
   }
   const std::size_t limit = limits.rlim_max;
-  tracker.budget = std::max(std::min(limit / 32, kFromFixedReserve) + DescriptorsForTracking(limit),
-                            limit - std::min(limit, kMostOtherDescriptors));
-  tracker.root = directory;
-  tracker.on_progress = std::move(on_progress);
+  tracker().budget =
+      std::max(std::min(limit / 32, kFromFixedReserve) + DescriptorsForTracking(limit),
+               limit - std::min(limit, kMostOtherDescriptors));
+  tracker().root = directory;
+  tracker().on_progress = std::move(on_progress);
 }
 
 void TrackExistingFiles() {
-  const std::lock_guard frozen(tracker.changes);
-  TrackTree(tracker.root);
+  const std::lock_guard frozen(tracker().changes);
+  TrackTree(tracker().root);
 }
 
 Status CheckDirectoryInPlace(const std::string& path) {
-  return IsInTrackedDirectory(path) && IsLost(tracker.root)
-             ? Status::Other("the data directory " + tracker.root + " is no longer in place.")
+  return IsInTrackedDirectory(path) && IsLost(tracker().root)
+             ? Status::Other("the data directory " + tracker().root + " is no longer in place.")
              : Status::Ok();
 }
 
@@ -169,8 +173,8 @@ Status ChangeName(const std::string& from, const std::string& to,
   if (is_restoring || (!IsInTrackedDirectory(from) && !IsInTrackedDirectory(to))) {
     return change();
   }
-  const std::shared_lock changing(tracker.changes);
-  CAIRN_RETURN_IF_ERROR(CheckDirectoryInPlace(tracker.root));
+  const std::shared_lock changing(tracker().changes);
+  CAIRN_RETURN_IF_ERROR(CheckDirectoryInPlace(tracker().root));
   ForgetFiles(from);
   ForgetFiles(to);  // A rename may replace it.
   Status status = change();
@@ -182,66 +186,67 @@ Status ChangeName(const std::string& from, const std::string& to,
 }
 
 std::string PathOfHeldFile(const std::string& path) {
-  const std::lock_guard lock(tracker.mutex);
-  const auto file = tracker.files.find(path);
-  return file != tracker.files.end() && file->second.held.valid() && HasLostName(*file)
+  const std::lock_guard lock(tracker().mutex);
+  const auto file = tracker().files.find(path);
+  return file != tracker().files.end() && file->second.held.valid() && HasLostName(*file)
              ? ProcPath(file->second)
              : path;
 }
 
 bool IsLost(const std::string& path) {
-  const std::lock_guard lock(tracker.mutex);
-  const auto file = tracker.files.find(path);
-  return file != tracker.files.end() && HasLostName(*file);
+  const std::lock_guard lock(tracker().mutex);
+  const auto file = tracker().files.find(path);
+  return file != tracker().files.end() && HasLostName(*file);
 }
 
 std::string FindLostCommitFile() {
-  std::unique_lock lock(tracker.mutex);
-  const std::string log = tracker.log;
+  std::unique_lock lock(tracker().mutex);
+  const std::string log = tracker().log;
   lock.unlock();
-  const std::string guard = tracker.root + "/guard";
+  const std::string guard = tracker().root + "/guard";
   return IsLost(log) ? log : IsLost(guard) ? guard : "";
 }
 
 std::string FindLostFile(std::size_t max_files) {
-  const std::lock_guard lock(tracker.mutex);
-  auto file = max_files < tracker.files.size() ? tracker.files.lower_bound(tracker.next_to_check)
-                                               : tracker.files.begin();
-  for (; file != tracker.files.end() && max_files > 0; ++file, --max_files) {
+  const std::lock_guard lock(tracker().mutex);
+  auto file = max_files < tracker().files.size()
+                  ? tracker().files.lower_bound(tracker().next_to_check)
+                  : tracker().files.begin();
+  for (; file != tracker().files.end() && max_files > 0; ++file, --max_files) {
     if (HasLostName(*file)) {
       return file->first;
     }
   }
-  tracker.next_to_check = file == tracker.files.end() ? "" : file->first;
+  tracker().next_to_check = file == tracker().files.end() ? "" : file->first;
   return "";
 }
 
 std::size_t CountLostFiles() {
-  const std::lock_guard lock(tracker.mutex);
-  return static_cast<std::size_t>(std::ranges::count_if(tracker.files, HasLostName));
+  const std::lock_guard lock(tracker().mutex);
+  return static_cast<std::size_t>(std::ranges::count_if(tracker().files, HasLostName));
 }
 
 Status FreezeIfLost(const Restorer& restore) {
   if (is_restoring || FindLostFile().empty()) {
     return Status::Ok();
   }
-  std::unique_lock frozen(tracker.changes);
-  CAIRN_RETURN_IF_ERROR(CheckDirectoryInPlace(tracker.root));
+  std::unique_lock frozen(tracker().changes);
+  CAIRN_RETURN_IF_ERROR(CheckDirectoryInPlace(tracker().root));
   HeldFiles files;
-  for (const auto& [path, file] : tracker.files) {
+  for (const auto& [path, file] : tracker().files) {
     if (!MatchesTracked(path, kRebuilt)) {
       files[path] = file.held.valid() ? ProcPath(file) : "";
     }
   }
   is_restoring = true;
-  Status status = restore(tracker.root, files, tracker.on_progress);
+  Status status = restore(tracker().root, files, tracker().on_progress);
   is_restoring = status.ok();
   if (is_restoring) {
-    frozen.release();
+    (void)frozen.release();
   }
   return status;
 }
 
-void AwaitUnfrozen() { const std::shared_lock changing(tracker.changes); }
+void AwaitUnfrozen() { const std::shared_lock changing(tracker().changes); }
 
 }  // namespace cairn::storage

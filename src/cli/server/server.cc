@@ -456,6 +456,19 @@ void DrainNode(node::Node* node, Signals& signals) {
   ::_exit(0);
 }
 
+/// Leaves no block only in a log. Does not return if files are lost.
+Status FlushForStop(const node::DurableState& durable) {
+  const Status flushed = storage::IsLost(durable.directory.Sub("ledger"))
+                             ? Status::Ok()
+                             : durable.ledger->FlushForStop();
+  if (const std::string lost = storage::FindLostFile(); !lost.empty()) {
+    spdlog::warn("stops, and tries to save its data after the loss of {}", lost);
+    RestoreFilesAndExit();
+  }
+  spdlog::info("stops cleanly");
+  return flushed.ok() ? durable.state->Flush() : flushed;
+}
+
 void WarnIfOldClusterVersion(const ServerArgs& args) {
   if (args.cluster_version < kFloorVersion) {
     spdlog::warn(
@@ -531,15 +544,7 @@ int RunServer(const ServerArgs& args) {
     // Close the ports before the flush, so that no client waits on a port that nobody serves.
     const std::unique_ptr<node::Node> closed = std::move(node).value();
   }
-  Status flushed = storage::IsLost(durable.directory.Sub("ledger"))
-                       ? Status::Ok()
-                       : durable.ledger->FlushForStop();
-  if (const std::string lost = storage::FindLostFile(); !lost.empty()) {
-    spdlog::warn("stops, and saves its data after the loss of {}", lost);
-    RestoreFilesAndExit();
-  }
-  spdlog::info("stops cleanly");
-  flushed = flushed.ok() ? durable.state->Flush() : flushed;
+  const Status flushed = FlushForStop(durable);
   terminal::RestoreTerminal();
   return flushed.ok() ? 0 : PrintServerError(flushed);
 }
