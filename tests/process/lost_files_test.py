@@ -76,7 +76,7 @@ class LostFiles(ProcessTest):
         identity = (node.data / "identity").read_text("utf-8")
         patterns = ("ledger/*.log", "ledger/*.sst", "ledger/MANIFEST-*", "ledger/CURRENT", "ledger",
                     "guard", "identity", "key", "LOCK", "checkpoints/*", "checkpoints", "history",
-                    "history/0", "state/CURRENT", "state")
+                    "state/MANIFEST-*", "history/0", "state")
         faults = itertools.cycle((replace, delete, move))
         for number, (pattern, fault) in enumerate(zip(patterns, faults)):
             cluster.put(f"k{number}", pattern)
