@@ -139,6 +139,25 @@ TEST(StuckLinksTest, AFollowerWhoseLargeRequestsAreLostIsReported) {
   }
 }
 
+TEST(StuckLinksTest, AnIdleLinkIsTestedAlsoAfterALongOutage) {
+  Scenario cluster(3, 1);
+  World& world = cluster.world;
+  ASSERT_TRUE(cluster.Form());
+  const NodeId leader = world.Leader();
+  const NodeId follower = cluster.Except({leader}).front();
+  for (int round = 0; round < 2; ++round) {
+    world.Choke(follower, leader);
+    world.RunFor(25 * kSecond);
+    EXPECT_NE(world.WhyNotReady(follower), "") << "round " << round;
+    EXPECT_EQ(world.WhyNotReady(leader), "");
+    world.KillFor(follower, 60 * kSecond);
+    world.RepairChokedLinks();
+    world.RunFor(65 * kSecond);
+    EXPECT_EQ(world.WhyNotReady(follower), "");
+  }
+  EXPECT_EQ(cluster.Trouble(), "none");
+}
+
 TEST(StuckLinksTest, ALeaderThatNobodyCanReplaceReportsTheLinkAndKeepsServingReads) {
   Scenario cluster(3, 1);
   World& world = cluster.world;

@@ -19,14 +19,13 @@ bool HasNode(std::uint32_t mask, NodeId node) { return (mask >> node & 1U) != 0;
 
 void StuckLinks::OnMessage(const Inbound& inbound) {
   Incoming& in = incoming_.at(inbound.from);
+  const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
   if (in.is_stuck == in.is_reported && ApproximateSize(inbound.message) > kLargeMessageBytes) {
-    const Micros took = in.wanted_test == 0 ? 0 : core_.now - in.wanted_test;
+    const Micros rest = beat != nullptr ? kRestPerTestTime * in.transfer_time : 0;
     Micros& next_test_at = next_test_at_.at(inbound.from);
-    next_test_at = std::max(
-        next_test_at, core_.now + std::max(core_.options.timing.stuck, kRestPerTestTime * took));
+    next_test_at = std::max(next_test_at, core_.now + std::max(core_.options.timing.stuck, rest));
     in = {};  // Only once the state was reported: until then the peer keeps sending reminders.
   }
-  const auto* const beat = std::get_if<paxos::Heartbeat>(&inbound.message);
   if (beat == nullptr || beat->behind_blocks) {
     return;
   }
@@ -72,6 +71,7 @@ void StuckLinks::Tick(const ArrivalTracker& arrivals) {
       in = {};
     } else if (is_arriving(in.is_stuck ? peer : ArrivalTracker::kAnyPeer)) {
       in.waited = 0;  // The last test may be that slow message, or wait behind it.
+      in.transfer_time += is_arriving(peer) && !in.is_stuck ? step : 0;
     } else if (core_.election.Linked(peer, now) &&
                core_.election.AgeOfLast(peer, now) < timing.stall) {
       const Micros interval = timing.stuck / kLinkTests;

@@ -49,7 +49,8 @@ class StuckLinks {
  private:
   /// The direction from a peer to this node.
   struct Incoming {
-    Micros waited = 0;  // Time without progress while the peer was able to send.
+    Micros waited = 0;         // Time without progress while the peer was able to send.
+    Micros transfer_time = 0;  // Time during which the peer's large message was arriving.
     std::uint64_t wanted_test = 0;
     bool is_stuck = false;
     bool is_reported = false;  // A heartbeat to the peer has reported `is_stuck`.
