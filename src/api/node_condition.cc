@@ -38,6 +38,12 @@ std::string DescribeRemoved(const NodeCondition& condition) {
          "change. To bring it back, add it again and start it with an empty data directory";
 }
 
+std::string DescribeForked(const std::string& node, const std::string& other) {
+  return node + " has another chain than " + other +
+         ", because one of them runs on an old copy of a data directory. Keep the directories of "
+         "both, and start the node whose chain you give up with an empty one";
+}
+
 std::string DescribeReportedReplaced(const std::string& node) {
   return "the chain has replaced " + node +
          " as it is in this data directory (by `cairn recover`, or because it had lost its disk): "
@@ -146,9 +152,7 @@ std::string Describe(const NodeCondition& condition) {
              "directory away, and start it with the one that the command made, or with an empty "
              "one";
     case Kind::kForked:
-      return node + " has another chain than " + other +
-             ", because one of them runs on an old copy of a data directory. Keep the directories "
-             "of both, and start the node whose chain you give up with an empty one";
+      return DescribeForked(node, other);
     case Kind::kReportedReplaced:
       return DescribeReportedReplaced(node);
     case Kind::kSuspected:

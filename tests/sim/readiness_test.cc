@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <tuple>
@@ -66,42 +67,46 @@ void ObserveFault(std::size_t nodes, std::size_t target,
   EXPECT_EQ(AllBecomeReady(&world), std::nullopt);
 }
 
-const std::map<std::string, std::function<void(World&, const Links&)>> kLinkFaults = {
-    {"TotalLoss",
-     [](World& world, const Links& links) {
-       world.LoseWhere([links](NodeId from, const replica::Outbound& message) {
-         return links.contains({from, message.to});
-       });
-     }},
-    {"LossOfLargePackets",
-     [](World& world, const Links& links) {
-       for (const auto& [from, to] : links) {
-         world.Choke(from, to);
-       }
-     }},
-    {"ShortDelay",
-     [](World& world, const Links& links) {
-       for (const auto& [from, to] : links) {
-         world.Delay(from, to, kSecond / 5);
-       }
-     }},
-    // The delay grows slowly, because the silence of a sudden delay would count as an outage.
-    {"LongDelay", [](World& world, const Links& links) {
-       for (Micros delay = 0; delay <= 12 * kSecond; delay += kSecond / 20) {
-         for (const auto& [from, to] : links) {
-           world.Delay(from, to, delay);
-         }
-         world.RunFor(kSecond / 10);
-       }
-     }}};
+std::map<std::string, std::function<void(World&, const Links&)>> LinkFaults() {
+  return {{"TotalLoss",
+           [](World& world, const Links& links) {
+             world.LoseWhere([links](NodeId from, const replica::Outbound& message) {
+               return links.contains({from, message.to});
+             });
+           }},
+          {"LossOfLargePackets",
+           [](World& world, const Links& links) {
+             for (const auto& [from, to] : links) {
+               world.Choke(from, to);
+             }
+           }},
+          {"ShortDelay",
+           [](World& world, const Links& links) {
+             for (const auto& [from, to] : links) {
+               world.Delay(from, to, kSecond / 5);
+             }
+           }},
+          // The delay grows slowly, because the silence of a sudden delay would count as an outage.
+          {"LongDelay", [](World& world, const Links& links) {
+             for (Micros delay = 0; delay <= 12 * kSecond; delay += kSecond / 20) {
+               for (const auto& [from, to] : links) {
+                 world.Delay(from, to, delay);
+               }
+               world.RunFor(kSecond / 10);
+             }
+           }}};
+}
 
-const std::map<std::string, std::function<void(World&, NodeId)>> kDiskFaults = {
-    {"StalledSync", [](World& world, NodeId node) { world.SlowDisk(node, kFaultTime, kSecond); }},
-    {"StalledFlush", [](World& world, NodeId node) { world.DelayLedgerFlush(node, kFaultTime); }},
-    {"StalledState", [](World& world, NodeId node) { world.DelayStateWriter(node, kFaultTime); }},
-    {"LostFiles", [](World& world, NodeId node) { world.LoseFiles(node, kFaultTime); }},
-    {"Full", [](World& world, NodeId node) { world.FillDisk(node, kFaultTime); }},
-    {"FullWithoutReserve", [](World& world, NodeId node) { world.FillDisk(node, kFaultTime, 0); }}};
+std::map<std::string, std::function<void(World&, NodeId)>> DiskFaults() {
+  return {
+      {"StalledSync", [](World& world, NodeId node) { world.SlowDisk(node, kFaultTime, kSecond); }},
+      {"StalledFlush", [](World& world, NodeId node) { world.DelayLedgerFlush(node, kFaultTime); }},
+      {"StalledState", [](World& world, NodeId node) { world.DelayStateWriter(node, kFaultTime); }},
+      {"LostFiles", [](World& world, NodeId node) { world.LoseFiles(node, kFaultTime); }},
+      {"Full", [](World& world, NodeId node) { world.FillDisk(node, kFaultTime); }},
+      {"FullWithoutReserve",
+       [](World& world, NodeId node) { world.FillDisk(node, kFaultTime, 0); }}};
+}
 
 template <typename Faults>
 auto NamesOf(const Faults& faults) {
@@ -126,7 +131,7 @@ TEST_P(LinkReadinessTest, AReadyNodeServes) {
         }
       }
     }
-    kLinkFaults.at(fault)(world, links);
+    LinkFaults().at(fault)(world, links);
   };
   for (const std::size_t nodes : {3U, 5U}) {
     for (std::size_t target = 0; target < 4; ++target) {
@@ -137,7 +142,7 @@ TEST_P(LinkReadinessTest, AReadyNodeServes) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Product, LinkReadinessTest,
-                         ::testing::Combine(NamesOf(kLinkFaults),
+                         ::testing::Combine(NamesOf(LinkFaults()),
                                             ::testing::Values("In", "Out", "Both")),
                          [](const auto& each) {
                            return std::get<0>(each.param) + std::get<1>(each.param);
@@ -148,7 +153,7 @@ class DiskReadinessTest : public ::testing::TestWithParam<std::string> {};
 TEST_P(DiskReadinessTest, AReadyNodeServes) {
   const auto inject = [](World& world, const Target& target) {
     for (const NodeId node : target.nodes) {
-      kDiskFaults.at(GetParam())(world, node);
+      DiskFaults().at(GetParam())(world, node);
     }
   };
   for (const std::size_t nodes : {3U, 5U}) {
@@ -158,7 +163,7 @@ TEST_P(DiskReadinessTest, AReadyNodeServes) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Product, DiskReadinessTest, NamesOf(kDiskFaults),
+INSTANTIATE_TEST_SUITE_P(Product, DiskReadinessTest, NamesOf(DiskFaults()),
                          [](const auto& each) { return each.param; });
 
 TEST(ReadinessOracleTest, SoundNodesStayReadyAndServe) {
@@ -207,6 +212,15 @@ TEST(OldCopyReadinessTest, OneNodeOnItsOldCopyRejoins) {
   }
 }
 
+bool RefusesWatch(World& world, NodeId node) {
+  const auto is_refused = std::make_shared<bool>(false);
+  const api::RangeCall watch{.stale = true, .view = api::View::kChanges};
+  world.Call(node, {.address = {}, .body = watch}, [is_refused](const api::ReplyBody& reply) {
+    *is_refused = std::holds_alternative<api::Answer>(reply);
+  });
+  return world.RunUntil([&] { return *is_refused; }, kSecond);
+}
+
 /// The parameters: how far the late node's copy is ahead, the writes before it starts, and the node
 /// that stops before it starts (0 for none).
 class AllOldCopiesTest : public ::testing::TestWithParam<std::tuple<int, int, NodeId>> {};
@@ -232,6 +246,7 @@ TEST_P(AllOldCopiesTest, NoNodeServesAnotherChain) {
     EXPECT_EQ(old.oracle.Observe(), std::nullopt);
     if (writes > 0) {
       EXPECT_NE(world.WhyNotReady(3), "");
+      EXPECT_TRUE(RefusesWatch(world, 3));
     }
     if (stopped == 0) {
       EXPECT_GE(CountReady(world), 2U);

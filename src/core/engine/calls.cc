@@ -32,6 +32,13 @@ bool WaitsForLeader(const api::CallBody& call) {
          std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
 }
 
+/// Returns whether the caller relies on the answer being from the cluster's chain. Only a stale read
+/// may show another chain, so that an operator can rescue its data.
+bool NeedsTrueChain(const api::CallBody& call) {
+  const auto* const range = std::get_if<api::RangeCall>(&call);
+  return WaitsForLeader(call) || (range != nullptr && range->view == api::View::kChanges);
+}
+
 /// Returns whether the caller will probably read values that the next changes replace: previous
 /// values, the rest of a transaction's result, or further pages of a list.
 bool LeadsToRecentReads(const InboundCall& call) {
@@ -56,7 +63,8 @@ void NormalizeBounds(api::CallBody* call) {
 void Calls::HandleCall(InboundCall&& call) {
   Clients& clients = *env_->clients;
   if ((RequiresMembership(call.body) && replica_->removed() != 0) ||
-      (WaitsForLeader(call.body) && (call.cluster_unconfirmed || replica_->IsForked()))) {
+      (call.cluster_unconfirmed && WaitsForLeader(call.body)) ||
+      (NeedsTrueChain(call.body) && replica_->IsForked())) {
     clients.Reply(
         call.address,
         api::Answer{Code::kUnavailable, replica_->Report().words, 0, {}, replica_->LeaderHint()});
