@@ -126,6 +126,24 @@ class LostFiles(ProcessTest):
         cluster.start()
         self.assertEqual(cluster.get("color"), b"green")
 
+    def test_a_backup_that_may_lack_an_acknowledged_write_fails(self):
+        cluster = self.make_steady_cluster(3).form()
+        leader = cluster.leader()
+        cluster.settle()
+        self.assertEqual(cluster.cairn("fault", "hold", str(leader), "decided").code, 0)
+        cluster.put("color", "green")
+        followers = [node for node in cluster.nodes.values() if node.id != leader]
+        wait_until("all have the block",
+                   lambda: len({node["tip"] for node in cluster.status()["nodes"]}) == 1)
+        for node in followers:
+            node.data.rename(cluster.directory / f"aside{node.id}")
+        for node in followers:
+            node.says("can't restore it")
+        cluster.kill(leader)
+        done = cluster.cairn("backup", cluster.directory / "backup.cairn")
+        self.assertEqual(done.code, 8, done)
+        self.assertIn("may lack the last acknowledged writes", done.err)
+
     def test_the_others_replace_a_leader_until_its_directory_is_back(self):
         cluster = self.form(3)
         node, aside = cluster[cluster.leader()], cluster.directory / "aside"

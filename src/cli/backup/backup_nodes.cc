@@ -5,6 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/return_if_error.h"
+#include "client/membership_view.h"
 #include "formats/backup/frame_contents.h"
 
 namespace cairn::cli {
@@ -57,6 +58,23 @@ int RankForBackup(const client::NodeReport& node, NodeId preferred, Slot last) {
                                                  : 1;
 }
 
+/// See BackupNodes::may_lack_writes. An acknowledged write above `last` would be on a majority, and
+/// its leader would know it as decided, unless that node is down or has restarted.
+bool MayLackWrites(const std::vector<client::NodeReport>& reports, Slot last) {
+  const client::MembershipView view = client::BuildMembershipView(reports);
+  std::size_t without_files = 0;
+  std::size_t covered = 0;
+  for (const client::NodeReport& node : reports) {
+    if (node.report && view.table.HasVoter(node.node)) {
+      without_files += node.report->coded_notes.count(api::NoteCode::kLostFiles);
+      covered += node.report->replica.tip <= last ? 1 : 0;
+    }
+  }
+  const std::size_t voters = view.table.CountVoters();
+  return view.leader == 0 && without_files > 0 && without_files < voters &&
+         covered < QuorumOf(voters);
+}
+
 /// Removes the nodes that have pruned slot `first`. Returns kCompacted if all reachable nodes have.
 Status ExcludePrunedNodes(const std::map<NodeId, Slot>& bases, Slot first,
                           std::vector<NodeId>* order) {
@@ -81,7 +99,7 @@ Result<BackupNodes> FindBackupNodes(client::Client* client, const chain::Proof& 
   std::ranges::stable_sort(reports, {}, [&](const client::NodeReport& node) {
     return RankForBackup(node, client->preferred(), head.size - 1);
   });
-  BackupNodes nodes{.id = id};
+  BackupNodes nodes{.id = id, .may_lack_writes = MayLackWrites(reports, head.size - 1)};
   std::map<NodeId, Slot> bases;
   bool has_current = false;
   Status last_error = Status::Unavailable("no node answers; see `cairn status`, and try again");

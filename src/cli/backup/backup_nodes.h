@@ -20,7 +20,9 @@ struct BackupNodes {
   std::uint64_t id = 0;                    ///< See api::BackupCall::backup.
   /// The base with which a full backup begins, taken from the first up-to-date node.
   backup::BaseDescriptor base = {};
-  Slot highest_base = 0;        ///< The highest base of any node.
+  Slot highest_base = 0;  ///< The highest base of any node.
+  /// Nodes have lost files and have no leader, and a majority may hold blocks above the backup.
+  bool may_lack_writes = false;
   RetentionPolicy policy = {};  ///< As reported by the node that `base` is from.
 };
 

@@ -11,6 +11,7 @@
 #include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
+#include "cli/admin/command_outcome.h"
 #include "cli/backup/backup_nodes.h"
 #include "cli/backup/backup_target.h"
 #include "cli/backup/item_fetcher.h"
@@ -288,7 +289,7 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
   const bool recorded = CompleteBackup(command.client, job->nodes, start.last);
   if (command.json) {
     *report_streams.out << text::Dump({{"op", "backup"},
-                                       {"ok", true},
+                                       {"ok", !job->nodes.may_lack_writes},
                                        {"file", options.file},
                                        {"first", start.first},
                                        {"base", job->nodes.base.slot},
@@ -305,7 +306,13 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
                         << " of cluster " << start.name << ", " << text::SizeText(job->bytes)
                         << ", from node " << job->node << "\n";
   }
-  if (!recorded) {
+  if (job->nodes.may_lack_writes) {
+    *report_streams.err
+        << "the backup can be restored, but may lack the last acknowledged writes: nodes have lost "
+           "files, and can't decide the blocks after slot "
+        << start.last
+        << ". If you can, put the files back or start the other nodes, and back up again\n";
+  } else if (!recorded) {
     *report_streams.err
         << "the backup is complete, but no node recorded it, so `cairn status` still shows "
            "an older one\n";
@@ -315,7 +322,8 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
         << "store the cluster key separately from the backup; it proves that the file is genuine: "
         << head.head.head.origin << "\n";
   }
-  return FinishOutput(is_silent ? command.streams : report_streams, Code::kOk);
+  const int code = FinishOutput(is_silent ? command.streams : report_streams, Code::kOk);
+  return code == 0 && job->nodes.may_lack_writes ? kExitApplied : code;
 }
 
 }  // namespace cairn::cli
