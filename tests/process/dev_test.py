@@ -181,6 +181,17 @@ class DevByCommand(ProcessTest):
         self.cairn("verify", f"{name}/node1")
         self.cairn("dev", name, "stop", code=4)
 
+    def test_each_way_to_stop_fails_if_a_node_has_lost_its_directory(self):
+        for number, words in enumerate((["stop"], ["stop", "1", "2"], ["restart", "1"])):
+            with self.subTest(words):
+                file = self.begin(f"lost{number}", "--nodes", "2")["cluster_file"]
+                for node in (1, 2):
+                    shutil.rmtree(self.folder / f"lost{number}/node{node}")
+                failed = self.cairn("dev", *words, "--config", file, code=6)
+                self.assertIn("lost files", failed.err)
+                self.assertEqual("node 2" in failed.err, "2" in words)
+                self.assertFalse((self.folder / f"lost{number}/node1").exists())
+
     def test_status_restart_and_logs_are_commands_and_create_no_folder(self):
         def pids():
             return [node["pid"] for node in self.cairn("dev", "status", "--json").json["nodes"]]

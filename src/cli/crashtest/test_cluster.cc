@@ -75,7 +75,7 @@ Status ActionStatus(const client::OperationResult& result) {
 
 TestCluster::~TestCluster() {
   if (client_) {
-    nodes_->StopAll();
+    (void)nodes_->StopAll();
     client::ClusterPin(client_->cluster(), system::StateDirectory("clusters")).RemoveAll();
   }
 }

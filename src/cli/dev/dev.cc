@@ -240,10 +240,8 @@ Result<std::string> HandleDevRequest(const std::string& line, const DevSetup& se
     return status.ok() ? Result<std::string>(text::Dump(status.value())) : status.status();
   }
   if (line == kDevStopRequest) {
-    ::kill(::getpid(), SIGTERM);
-    for (;;) {
-      ::pause();  // The exit of this process is the reply.
-    }
+    CAIRN_RETURN_IF_ERROR(cluster.nodes->StopAll());
+    return std::string();
   }
   const DevAction action = ParseDevAction(line, cluster);
   return action ? action() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
@@ -329,9 +327,9 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
   }
   const auto stop = [&] {
     if (setup->registration->IsDeleted()) {
-      nodes.StopAll(SIGKILL);  // Leave the path alone: a new cluster may be using it.
+      (void)nodes.StopAll(SIGKILL);  // Leave the path alone: a new cluster may be using it.
     } else {
-      nodes.StopAll();
+      (void)nodes.StopAll();  // The log has each node's errors.
       RemoveDevSocket(setup->folder);
     }
     setup->registration->Withdraw();

@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <csignal>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -92,6 +93,12 @@ Status StartDevControlServer(
           SendDevMessage(connection.get(),
                          static_cast<char>(result.status().code()) +
                              (result.ok() ? result.value() : result.status().message()));
+          if (*request == kDevStopRequest) {
+            ::kill(::getpid(), SIGTERM);
+            for (;;) {
+              ::pause();  // The client waits until the exit closes the connection.
+            }
+          }
         }
       }).detach();
     }
@@ -113,8 +120,11 @@ Result<std::string> SendDevRequest(const std::string& folder, const std::string&
   SendDevMessage(connection.get(), request);
   const std::optional<std::string> reply =
       ReceiveDevMessage(connection.get(), kDevReplyTimeoutSeconds);
-  if (reply && reply->empty() && request == kDevStopRequest) {
-    return std::string();
+  if (request == kDevStopRequest && reply) {
+    (void)ReceiveDevMessage(connection.get(), kDevReplyTimeoutSeconds);  // Waits for the exit.
+    if (reply->empty()) {
+      return std::string();  // Another stop came first.
+    }
   }
   if (!reply || reply->empty()) {
     return Status::Unknown("the `cairn dev` in " + folder +
@@ -138,7 +148,7 @@ Result<std::string> RunForEachNode(
     }
     errors = Status(result.status().code(),
                     errors.message() + (errors.ok() ? "" : "; ") + result.status().message());
-    if (!continues || errors.code() != Code::kUsage) {
+    if (!continues || (errors.code() != Code::kUsage && errors.code() != Code::kIntegrity)) {
       break;
     }
   }

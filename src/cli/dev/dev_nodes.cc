@@ -88,15 +88,30 @@ DevNodes::DevNodes(std::string cluster_file, std::vector<std::string> variables,
       variables_(std::move(variables)),
       print_(std::move(print)) {}
 
-void DevNodes::StopAll(int signal) {
+Status DevNodes::StopAll(int signal) {
   std::unique_lock lock(mutex_);
   is_stopping_ = true;
+  std::vector<NodeId> stopped;
   for (const auto& [node, child] : children_) {
     if (child.pid > 0) {
       ::kill(child.pid, signal);
+      stopped.push_back(node);
     }
   }
   changed_.wait(lock, [this] { return thread_count_ == 0; });
+  lock.unlock();
+  return CheckStopped(stopped);
+}
+
+Status DevNodes::CheckStopped(const std::vector<NodeId>& nodes) {
+  const std::lock_guard lock(mutex_);
+  for (const NodeId node : nodes) {
+    if (const int status = wait_status_[node]; WIFEXITED(status) && WEXITSTATUS(status) != 0) {
+      return {WEXITSTATUS(status) == ExitCode(Code::kIntegrity) ? Code::kIntegrity : Code::kOther,
+              "node " + std::to_string(node) + " failed: " + exited_[node]};
+    }
+  }
+  return Status::Ok();
 }
 
 Result<config::Cluster> DevNodes::LoadFileWithNode(NodeId node) const {
@@ -228,11 +243,7 @@ bool DevNodes::StopIfRunning(NodeId node, int signal) {
 
 Status DevNodes::StopNode(NodeId node, int signal) {
   if (StopIfRunning(node, signal)) {
-    const std::lock_guard lock(mutex_);
-    const int status = wait_status_[node];
-    return WIFEXITED(status) && WEXITSTATUS(status) != 0
-               ? Status::Other("node " + std::to_string(node) + " failed: " + exited_[node])
-               : Status::Ok();
+    return CheckStopped({node});
   }
   const Result<config::Cluster> file = LoadFileWithNode(node);
   const std::string id = std::to_string(node);
@@ -248,9 +259,13 @@ Status DevNodes::Restart(NodeId node) {
   std::vector<config::NodeAddress> chosen = file->nodes;
   std::erase_if(chosen,
                 [node](const config::NodeAddress& each) { return node != 0 && each.id != node; });
+  std::vector<NodeId> stopped;
   for (const config::NodeAddress& each : chosen) {
-    StopIfRunning(each.id, SIGTERM);
+    if (StopIfRunning(each.id, SIGTERM)) {
+      stopped.push_back(each.id);
+    }
   }
+  CAIRN_RETURN_IF_ERROR(CheckStopped(stopped));
   for (const config::NodeAddress& each : chosen) {
     CAIRN_RETURN_IF_ERROR(Start(each.id));
   }

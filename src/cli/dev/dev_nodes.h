@@ -21,12 +21,12 @@ class DevNodes {
   /// line of a node's output without the newline, and is called from many threads.
   DevNodes(std::string cluster_file, std::vector<std::string> variables,
            std::function<void(NodeId, const std::string&)> print);
-  ~DevNodes() { StopAll(); }
+  ~DevNodes() { (void)StopAll(); }
   DevNodes(const DevNodes&) = delete;
   DevNodes& operator=(const DevNodes&) = delete;
 
   /// Signals all nodes, and waits until they have exited. No node can be started afterwards.
-  void StopAll(int signal = SIGTERM);
+  Status StopAll(int signal = SIGTERM);
   /// Starts the node. Returns kUsage if it is already running or is not in the cluster file.
   Status Start(NodeId node);
   /// Signals the node, and waits until it has exited. Returns false if it was not running.
@@ -54,6 +54,8 @@ class DevNodes {
   /// Forks the node, and waits until it exits. Each node needs its own thread, because
   /// PR_SET_PDEATHSIG fires when the forking thread exits.
   void Run(NodeId node);
+  /// Fails if one of these nodes, which have exited, has reported an error.
+  Status CheckStopped(const std::vector<NodeId>& nodes);
   /// Passes each line to `print_` until the end of the output, and returns the last line.
   std::string ForwardOutput(NodeId node, int output);
   /// Reads the current cluster file. Returns kUsage if it lacks the node.
