@@ -90,7 +90,7 @@ int ReportFaultResult(const Invocation& command, const std::string& name,
 
 void AddStatusAndChain(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddCommand(app, context, "status",
-             "Show the nodes; exit code 4 without a majority, 6 if they disagree",
+             "Show the nodes; exit code 4 if none is ready, 6 if they disagree or lost files",
              std::make_shared<CommandArgs>(),
              [](const Invocation& command, const CommandArgs&) { return RunStatus(command); });
 

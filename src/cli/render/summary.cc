@@ -29,10 +29,6 @@ bool HasRefused(const std::vector<client::NodeReport>& reports, NodeId node) {
   return found != reports.end() && found->refused != Code::kOk;
 }
 
-bool HasLostFiles(const client::NodeReport& node) {
-  return node.report && node.report->coded_notes.contains(api::NoteCode::kLostFiles);
-}
-
 /// The leader's own report counts more than what a follower still believes.
 NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
   const ReplicaStatus* best = nullptr;
@@ -73,7 +69,9 @@ struct Attendance {
       }
       const ReplicaStatus& status = *found;
       (status.role == api::NodeRole::kLearner ? learners : voters).push_back(member.id);
-      if (status.role == api::NodeRole::kLearner || status.role == api::NodeRole::kForming) {
+      if (client::FindReport(reports, member.id)->coded_notes.contains(api::NoteCode::kLostFiles)) {
+        lost_files.push_back(member.id);
+      } else if (status.role == api::NodeRole::kLearner || status.role == api::NodeRole::kForming) {
         without_vote.push_back(member.id);
       }
       forming = forming || status.role == api::NodeRole::kForming;
@@ -101,6 +99,7 @@ struct Attendance {
   std::vector<NodeId> learners;  // those that have lost their vote
   std::vector<NodeId> voters;
   std::vector<NodeId> without_vote;  // the learners, and those that have no block yet
+  std::vector<NodeId> lost_files;
   const ReplicaStatus* newest = nullptr;
   bool forming = false;
   bool has_chain = false;  // some node has a decided block
@@ -164,7 +163,7 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   std::string words;
   if (leader != 0) {
     words = "node " + std::to_string(leader) + " leads; " + there.Count();
-  } else if (std::ranges::any_of(reports, HasLostFiles)) {
+  } else if (!there.lost_files.empty()) {
     words = "no leader, and nodes have lost files: keep them running until you have a backup";
   } else if (there.answering() == 0 && !there.refusing.empty()) {
     words = "no node reports its status";
@@ -205,6 +204,9 @@ std::string Sentence(const std::vector<client::NodeReport>& reports, const Membe
   if (leader != 0 && !there.without_vote.empty()) {
     words += "; no vote yet: " + text::NodesText(there.without_vote);
   }
+  if (leader != 0 && !there.lost_files.empty()) {
+    words += "; files lost at " + text::NodesText(there.lost_files);
+  }
   return words + WithoutVoteText(reports, table);
 }
 
@@ -238,8 +240,14 @@ void CheckDivergence(const api::StatusReport& report, Summary* summary) {
   if (const auto link =
           std::ranges::find(report.links, api::LinkState::kForked, &api::LinkStatus::state);
       link != report.links.end()) {
-    summary->problem = Status::Integrity(
-        text::NodesText(std::set{report.replica.node, link->peer}) + " have different chains");
+    const std::string warning =
+        "DIFFERENT CHAINS: " + text::NodesText(std::set{report.replica.node, link->peer}) +
+        " have different chains, as after a return to old copies of data directories. Keep the "
+        "directories, and start the nodes whose chain you give up with empty ones.";
+    if (std::ranges::find(summary->warnings, warning) == summary->warnings.end()) {
+      summary->warnings.push_back(warning);
+    }
+    summary->problem = Status::Integrity(warning);
   }
 }
 
