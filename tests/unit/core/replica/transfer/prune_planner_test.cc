@@ -75,7 +75,7 @@ TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   LeadWithAnOrder();
   Order(1);
   node()->transfer().OnCheckpointTaken({2, kRight, 100});
-  Vote(3, kWrong);
+  Vote(3, {});
   Settle();
   EXPECT_EQ(node().Tip(), 2U);
   EXPECT_TRUE(node().answers.empty());
@@ -87,6 +87,28 @@ TEST_F(PrunePlannerTest, AnOrderNeedsOneDigestFromAQuorum) {
   EXPECT_EQ(node().Tip(), 3U);
   ASSERT_EQ(node().answers.size(), 2U);
   EXPECT_EQ(LastAnswer().slot, 2U);
+}
+
+TEST_F(PrunePlannerTest, ASlowVoterDelaysThePruneOnlyForAWhile) {
+  LeadWithAnOrder();
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
+  Vote(2, kRight);
+  node().Pass(kSecond);
+  EXPECT_EQ(node().Tip(), 2U);
+  node().Pass(kSecond);
+  EXPECT_EQ(Newest(), MakePruneRequest({2, kRight, 1}));
+}
+
+TEST_F(PrunePlannerTest, OneOtherDigestKeepsAQuorumFromPruning) {
+  LeadWithAnOrder();
+  node()->transfer().OnCheckpointTaken({2, kRight, 100});
+  Vote(2, kRight);
+  Vote(3, kWrong);
+  node().Pass(50'000);
+  Vote(3, {});  // Node 3 has quarantined its file.
+  node().Pass(5 * kSecond);
+  EXPECT_EQ(node().Tip(), 2U);
+  EXPECT_EQ(Waits(), "all nodes to have equal states: see `cairn status`");
 }
 
 TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {

@@ -76,10 +76,11 @@ class PruningStage : public ::testing::Test {
     node().Peer(peer).checkpoint = retention().pending.slot;
     node().Peer(peer).digest = digest;
   }
-  /// The node and node 2 have written the pending checkpoint.
+  /// The node and node 2 have written the pending checkpoint, and node 3 has failed to.
   void TwoAgree(std::uint64_t bytes = 100) {
     node()->transfer().OnCheckpointTaken({retention().pending.slot, kRight, bytes});
     Vote(2, kRight);
+    Vote(3, {});
     Settle();
   }
 

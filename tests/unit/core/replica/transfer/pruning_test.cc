@@ -306,6 +306,8 @@ TEST_F(PruningTest, TheDigestOfAQuorumEndsItBeforeThePrune) {
   EXPECT_EQ(node().differs(), 0U);
   Vote(3, kRight);
   node().Pass(10'000);
+  EXPECT_EQ(node().differs(), 0U) << "its heartbeats first show the digest to the others";
+  node().Pass(100'000);
   EXPECT_EQ(node().differs(), 2U);
 }
 
