@@ -9,8 +9,8 @@ from harness.case import ProcessTest, steady_leader
 from harness.cluster import wait_until
 from process.etcd_promises_test import MEGABYTE, EtcdClient, encoded, prefix
 from harness.grpc_connection import GrpcConnection, field
-from process.slow_disk_test import _SlowDiskCase
 from harness.trace import fields_of
+from harness.slow_disk import slow_down
 
 
 def put_request(key, value):
@@ -196,7 +196,7 @@ class EtcdPagedLists(_ConcurrencyCase):
         self.assertTrue(self.version_indexes(), "the test must go beyond the undo log")
 
 
-class EtcdReadsDuringCommits(EtcdClient, _SlowDiskCase):
+class EtcdReadsDuringCommits(EtcdClient, ProcessTest):
     def test_a_get_is_answered_while_a_write_is_open_and_does_not_see_it(self):
         self.cluster = self.make_steady_cluster(3, etcd=True).form()
         leader = steady_leader(self.cluster)
@@ -204,7 +204,7 @@ class EtcdReadsDuringCommits(EtcdClient, _SlowDiskCase):
         tip = self.cluster.settle()[0]["tip"]
         for node in self.cluster.nodes.values():
             node.answers("slowDisk 1", "ms longer")  # A slow disk's commits run in the background.
-        releases = [self.slow_down(node, 600) for node in self.cluster.nodes.values()]
+        releases = [slow_down(node, 600) for node in self.cluster.nodes.values()]
         write = self.send("kv/put", {"key": encoded("key"), "value": encoded("new")}, leader)
         wait_until("all nodes have the block of the put",
                    lambda: all((node["tip"] or 0) > tip for node in self.cluster.status()["nodes"]))

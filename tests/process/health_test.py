@@ -4,9 +4,9 @@ import http.client
 import pathlib
 import re
 
-from process import slow_disk_test
 from harness.case import ProcessTest
 from harness.cluster import wait_until
+from harness.slow_disk import slow_down
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "data" / "monitoring" / "alerts.yaml"
 
@@ -23,8 +23,6 @@ def ask(port, path, method="GET", body=None, headers=None, at="127.0.0.1"):
 
 
 class Health(ProcessTest):
-    slow_down = slow_disk_test.SlowDisk.slow_down
-
     def metric(self, name):
         text = ask(self.cluster.http_port(1), "/metrics")[1]
         return float(re.search(f"^{name} (.*)", text, re.M)[1])
@@ -32,7 +30,7 @@ class Health(ProcessTest):
     def test_a_node_that_hangs_in_a_sync_does_not_claim_to_be_well(self):
         self.cluster = self.make_cluster(1, http=True).form()
         wait_until("it is ready", lambda: self.metric("cairn_ready") == 1)
-        end = self.slow_down(self.cluster[1], 600)
+        end = slow_down(self.cluster[1], 600)
         self.cluster.start_client("put", "a", "1")
         wait_until("it is not ready", lambda: self.metric("cairn_ready") == 0, patience=20)
         self.assertEqual(self.metric("cairn_has_quorum"), 0)

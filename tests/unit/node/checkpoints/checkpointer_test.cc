@@ -42,7 +42,12 @@ TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuor
   record.back() ^= 1;
   nodes.memory(wrong).state->Put(row, record);
 
-  const Slot base = nodes.Prune(leader);
+  // This policy takes a checkpoint at once. Nothing is pruned before the states are equal again.
+  const api::ManageCall retain{.kind = api::ManageCall::Kind::kRetain,
+                               .policy = {RetentionPolicy::Kind::kPeriod, 3600}};
+  ASSERT_EQ(std::get<api::Answer>(nodes.Call(leader, retain)).code, Code::kOk);
+  ASSERT_TRUE(nodes.RunUntil([&] { return nodes[leader].Report().replica.pending != 0; }));
+  const Slot checkpoint = nodes[leader].Report().replica.pending;
   const auto restart_when_it_says = [&](const std::string& words) {
     ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].restart_reason().has_value(); }));
     EXPECT_NE(nodes[wrong].restart_reason()->find(words), std::string::npos);
@@ -50,9 +55,10 @@ TEST(CheckpointerTest, ANodeWithAWrongStateFindsThatOutAndTakesTheStateOfTheQuor
     nodes.Start();
     ASSERT_TRUE(nodes.RunUntil([&] { return nodes[wrong].machine().Get("a").has_value(); }));
     EXPECT_EQ(nodes[wrong].machine().Get("a")->value, "right");
-    EXPECT_EQ(nodes[wrong].Report().differed, base);
+    EXPECT_EQ(nodes[wrong].Report().differed, checkpoint);
   };
   restart_when_it_says("differs");
+  nodes.Prune(leader);
   restart_when_it_says("loads its state");
   EXPECT_EQ(nodes[wrong].ledger().base_digest(), nodes[leader].machine().retention().digest);
   EXPECT_EQ(nodes[leader].Report().differed, 0);
