@@ -120,7 +120,7 @@ TEST_F(PrunePlannerTest, AFileIsGivenUpAtOnceEvenIfTheTurnSealsABlock) {
   ASSERT_EQ(node().takes, (std::vector<Slot>{2, 4}));
   Vote(2, kRight);
   Vote(3, kRight);
-  node().Pass(50'000);
+  node().Pass(1'300'000);  // The leader waits for its own file in vain.
   ASSERT_EQ(Newest(), MakePruneRequest({4, kRight, 1}));
   Settle();
   EXPECT_TRUE(node().discards.empty());
