@@ -4,6 +4,8 @@ stops voting and still serves a backup."""
 import fcntl
 import itertools
 import shutil
+import signal
+import time
 import urllib.request
 
 from harness.case import ProcessTest
@@ -143,6 +145,19 @@ class LostFiles(ProcessTest):
         done = cluster.cairn("backup", cluster.directory / "backup.cairn")
         self.assertEqual(done.code, 8, done)
         self.assertIn("may lack the last acknowledged writes", done.err)
+
+    def test_a_stop_in_the_turn_of_the_restore_is_not_forgotten(self):
+        cluster = self.form(1)
+        node = cluster[1]
+        (node.data / "guard").unlink()
+        node.says("FILES LOST")
+        node.signal(signal.SIGSTOP)
+        node.signal(signal.SIGTERM)
+        time.sleep(1)  # The restore becomes due.
+        node.signal(signal.SIGCONT)
+        self.assertEqual(node.wait_exit(), 0)
+        cluster.start()
+        self.assertEqual(cluster.get("color"), b"green")
 
     def test_the_others_replace_a_leader_until_its_directory_is_back(self):
         cluster = self.form(3)

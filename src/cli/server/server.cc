@@ -390,13 +390,14 @@ void LogLostChain(const node::DurableState& durable, bool was_wiped) {
   }
 }
 
-/// Runs the node until it is asked to stop or must restart.
-void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
+/// Runs the node until it is asked to stop or must restart. Returns true for a stop, which wins.
+bool Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
   // Never freed, because the console thread may be waiting on it.
   auto* const channel = new ConsoleChannel;
   ServerConsole console(node);
   StartConsole(channel, id);
-  for (bool quit = false; !quit && !node->restart_reason();) {
+  bool quit = false;
+  while (!quit && !node->restart_reason()) {
     const bool woken = node->RunOnce({signals.fd(), channel->fd()});
     manager->NotifyServing([node] { return node->Report(); });
     quit = woken && (signals.TakeStop() || HandleConsoleRequest(channel, &console));
@@ -407,6 +408,7 @@ void Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
       LogTrace(event);
     }
   }
+  return quit;
 }
 
 [[noreturn]] void RestartServer(const node::Node& node, const std::string& why) {
@@ -529,8 +531,8 @@ int RunServer(const ServerArgs& args) {
     spdlog::warn(warning);
   }
   node.value()->trace().SetConsoleKinds(args.trace.empty() ? 0 : trace.value());
-  Serve(node->get(), args.id, signals, &manager);
-  if (const auto& why = node.value()->restart_reason()) {
+  const bool must_stop = Serve(node->get(), args.id, signals, &manager);
+  if (const auto& why = node.value()->restart_reason(); why && !must_stop) {
     node.value()->EndTrace();
     RestartServer(*node.value(), *why);
   }
