@@ -39,6 +39,7 @@ void ForEachWrongMajority(const Check& check) {
     world.RunFor(10 * kSecond);
     const auto right = static_cast<NodeId>(1 + seed / 2 % nodes);
     world.SpoilMajority(cluster.Except({right}));
+    ASSERT_TRUE(cluster.Writes(1, kSecond));  // The digests from before the fault no longer count.
     check(world, right);
     EXPECT_TRUE(world.RunUntil([&] { return AreAllStatesRight(world); }, 20 * kSecond));
     EXPECT_EQ(AllBecomeReady(&world), std::nullopt);
