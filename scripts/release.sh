@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the checks that a release needs besides CI. The default parts take two hours on two cores.
+# Runs the checks that a release needs besides CI. The default parts take 140 minutes on two cores.
 #
 #   scripts/release.sh            runs the default parts that have not passed yet
 #   scripts/release.sh --all      runs all parts that have not passed yet
