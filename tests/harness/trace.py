@@ -16,7 +16,7 @@ from harness.cluster import wait_until
 from harness.tools import require_permitted
 
 PROTO = pathlib.Path(__file__).resolve().parents[2] / "proto"
-CALLS = "write,writev,pwrite64,pwritev,sendto,sendmsg,fdatasync,fsync"
+CALLS = "write,writev,pwrite64,pwritev,sendto,sendmsg,fdatasync,fsync,bind,connect,accept,accept4"
 GREETING_BYTES = 64  # ZMTP 3, before the first frame
 
 LEDGER = r"/ledger/\d+\.log$"
@@ -31,7 +31,9 @@ _BEGIN = re.compile(r"^(\w+)\((.*)$")
 _RESULT = re.compile(r"\) += (-?\d+)[^)]*?(?: \([^)]*\))*(?: <(\d+)\.(\d{6})>)$")
 _DATA = re.compile(r'^(\d+)<(.*?)>, "((?:[^"\\]|\\.)*)"(\.\.\.)?, (\d+)')
 _SYNC = re.compile(r"^(\d+)<(.*?)>")
-_CONNECTION = re.compile(r"^TCP:\[\S+:(\d+)->\S+:(\d+)\]$")
+# Sockets are known by their inodes, because strace needs sock_diag to show their ports.
+_PORT = re.compile(r"^(?:bind|connect)\(.*?port=htons\((\d+)\)")
+_ACCEPTED = re.compile(r"\) += \d+<(socket:\[\d+\])>")
 
 
 def wrap(path, *more):
@@ -39,7 +41,7 @@ def wrap(path, *more):
     calls are stopped at (--seccomp-bpf)."""
     return [
         *require_permitted("strace", "-D"),
-        *("-f", "--seccomp-bpf", "-ttt", "-T", "-yy", "-s", "8000000", "-q"),
+        *("-f", "--seccomp-bpf", "-ttt", "-T", "-y", "-s", "8000000", "-q"),
         *("-e", f"trace={CALLS}", "-o", str(path), *more),
     ]
 
@@ -53,14 +55,14 @@ class Call:
     end: int = NEVER  # it was cut off by the node's death
     result: int = -1
     thread: int = 0  # The id of the main thread is the process id.
+    port: int = 0  # Of a socket: the port that it has dialed, or at which it was accepted.
 
 
 @dataclasses.dataclass
 class Message:
     """One message that left the node."""
 
-    local_port: int
-    remote_port: int
+    connection: str
     verb: str
     fields: dict
     begin: int  # of the call that carried the first byte of its frame
@@ -73,16 +75,22 @@ def calls(path, process):
     wait_until("strace has written its last line", lambda: last.search(path.read_text()[-9999:]))
     found = []
     open_calls = {}
+    ports = {}
     for line in path.read_text(encoding="ascii").splitlines():
         thread, seconds, fraction, rest = _LINE.match(line).groups()
         begun = _BEGIN.match(rest)
         if begun:
             open_calls[thread] = _call(begun, int(seconds + fraction))
             open_calls[thread].thread = int(thread)
+            if port := _PORT.match(rest):
+                ports[open_calls[thread].where] = int(port[1])
+            open_calls[thread].port = ports.get(open_calls[thread].where, 0)
             found.append(open_calls[thread])
         ended = _RESULT.search(rest)
         if ended and thread in open_calls:
             call = open_calls.pop(thread)
+            if accepted := _ACCEPTED.search(rest):
+                ports[accepted[1]] = call.port
             call.result = int(ended.group(1))
             call.end = call.begin + int(ended.group(2) + ended.group(3))
     return found
@@ -103,18 +111,15 @@ def messages(all_calls, node_port, kind):
     its own port for what it answers, another node's for what it sends there."""
     streams = {}
     for call in all_calls:
-        connection = _CONNECTION.match(call.where)
-        if connection and call.name == "sendto" and call.result > 0:
-            ports = tuple(int(port) for port in connection.groups())
-            if node_port in ports:
-                streams.setdefault((ports, call.where), []).append(call)
+        if call.port == node_port and call.name == "sendto" and call.result > 0:
+            streams.setdefault(call.where, []).append(call)
     place, verbs = _format(kind)
-    for ((local, remote), _), sends in streams.items():
+    for connection, sends in streams.items():
         for frame, begin in _frames(sends):
             for one in (content for number, content in _fields(frame) if number == place):
                 for number, content in _fields(one):
                     if number in verbs:
-                        yield Message(local, remote, verbs[number], fields_of(content), begin)
+                        yield Message(connection, verbs[number], fields_of(content), begin)
 
 
 def _frames(sends):
