@@ -177,9 +177,15 @@ def _fill_directories(cluster, layout):
     cluster.start()
     oracle.judge_sound()
     key = max(oracle.required).decode()
-    for node_id in cluster.nodes:  # The first read of a key's history creates the version index.
-        done = cluster.cairn("history", key, "--node", str(node_id))
+
+    def has_index(node):
+        """A read of a key's history creates the index. A late step of pruning may delete it."""
+        done = cluster.cairn("history", key, "--node", str(node.id))
         assert done.code == 0, done
+        return (node.data / "versions").exists()
+
+    for node in cluster.nodes.values():
+        wait_until(f"node {node.id} has a version index", lambda each=node: has_index(each))
     cluster.settle()
     return oracle
 

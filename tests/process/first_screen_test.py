@@ -116,6 +116,7 @@ class FirstScreen(_CloneTest):
     def run_step(self, prompt, command, expected):
         """Returns the step's output, after the cluster has settled as it would for a person."""
         if command == "failProcess":
+            self.shell("build/cairn wait --same-tip")
             self.consoles[prompt].type(prompt, command)
             code = self.consoles[prompt].exit_code()
             self.shell(f"build/cairn wait --leader --down {prompt[-2]}")
