@@ -1,42 +1,18 @@
 """The help, the usage errors, the man pages and the completion, for all verbs of the program."""
 
-import functools
 import pathlib
 import re
-import shlex
 import subprocess
 import tempfile
 
 from harness.case import ProcessTest
 from harness.cluster import PATIENCE, clean_environment, run_cairn
+from harness.commands import STOP, arguments, examples, helps, options
 
 PARSER_WORDS = re.compile(
     r"\b(TEXT|U?INT|FLOAT|BOOLEAN|ENUM|REQUIRED|POSITIVE|NONNEGATIVE|SUBCOMMAND|[Ss]ubcommands?"
     r"|Positionals)\b|\b([A-Z]+) \2\b|Env:|Excludes:|Needs:| in \[|At (Most|least)|\d required"
     r"|is required|not expected|Run with --help|information and exit")
-# The parser complains of this last, so a command line that has it is checked but not run.
-STOP = "--zzzzzzzz"
-
-
-@functools.cache
-def helps(*words):
-    """The help of the verb `words`, and of each verb below it."""
-    done = run_cairn("help", *words)
-    assert done.code == 0, done
-    found = {words: done.text}
-    for name in re.findall(r"(?m)^  ([a-z][\w-]*)  ", done.text):
-        found.update(helps(*words, name))
-    return found
-
-
-def options(text):
-    """Name and value of each option in a help."""
-    return re.findall(r"(?m)^  (?:-\w, )?(--[\w-]+)(?: (\S+))?", text)
-
-
-def arguments(example):
-    """The words that a shell gives to cairn."""
-    return shlex.split(re.split(r" [|<>&]", example[example.index("cairn "):])[0])[1:]
 
 
 class Help(ProcessTest):
@@ -56,10 +32,10 @@ class Help(ProcessTest):
         self.assertNotIn("\nOther:\n", helps()[()])
         self.assertIn(("keys", "reload"), helps())
         for verb, text in helps().items():
-            examples = re.findall(r"(?m)^  \$ (.*)", text)
             needs_verb = f"Usage: {' '.join(('cairn', *verb))} COMMAND " in text
-            self.assertTrue(examples or needs_verb, f"{verb} needs an example in command_table.cc")
-            for example in examples:
+            self.assertTrue(examples(text) or needs_verb,
+                            f"{verb} needs an example in command_table.cc")
+            for example in examples(text):
                 words = arguments(example)
                 self.assertEqual(tuple(words[:len(verb)]), verb)
                 words.insert(words.index("--") if "--" in words else len(words), STOP)
