@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "proofs"
 from harness.case import ProcessTest  # noqa: E402
 from chain import Chain  # noqa: E402
 from harness.cluster import COMMAND_TIMEOUT, PROGRAM, clean_environment, run_cairn  # noqa: E402
-from process.help_test import helps  # noqa: E402
+from harness.commands import helps  # noqa: E402
 
 # <name stands for the sample of that name, and > for a path that the command creates.
 COMMANDS = """
