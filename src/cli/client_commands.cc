@@ -63,12 +63,13 @@ int RunChain(const Invocation& command, NodeId node, std::optional<Slot> from,
 /// Returns 6 if nodes differ or a block does not verify, 4 if there is no majority.
 int PrintVerdict(const Invocation& command, bool full) {
   const ClusterVerdict verdict = VerifyCluster(command.client, full);
-  *command.streams.out << (command.json ? text::Dump(VerdictJson(verdict)) + "\n"
-                                        : VerdictText(verdict));
+  *command.streams.out << (command.json ? "" : VerdictText(verdict));
+  const int code = FinishJob(command.streams, "verify", verdict.undone,
+                             command.json ? std::optional(VerdictJson(verdict)) : std::nullopt);
   if (!verdict.status.ok()) {
     *command.streams.err << "cairn verify: " << verdict.status.message() << "\n";
   }
-  return FinishOutput(command.streams, verdict.status.code());
+  return code == 0 ? ExitCode(verdict.status.code()) : code;
 }
 
 int ReportFaultResult(const Invocation& command, const std::string& name,
@@ -129,6 +130,7 @@ void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, cons
   AddNodes(subcommand, "A", ends.get(), "one end of the link, or both as in 1,3")
       ->expected(1)
       ->allow_extra_args(false)
+      ->type_name("")  // B may continue the list, as in `1, 3`.
       ->required();
   subcommand
       ->add_option_function<NodeId>(

@@ -99,26 +99,15 @@ CLI::Option* AddNode(CLI::App* command, const char* name, NodeId* node, const ch
 
 CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* nodes,
                       const char* description) {
-  // CLI11's own delimiter would read a lone comma as an empty list, which often means all nodes.
-  const auto check = [](const std::string& word) -> std::string {
-    const Result<std::vector<NodeId>> ids = terminal::ParseNodeIds({word});
-    return ids.ok() && ids->empty() ? "the list is empty; name nodes, as in 1,2"
-                                    : ids.status().message();
+  const auto check = [](const std::string& word) {
+    return terminal::ParseNodeIds({word}).status().message();
   };
   const auto store = [nodes](const std::vector<std::string>& args) {
     *nodes = terminal::ParseNodeIds(args).value();
   };
   return command->add_option_function<std::vector<std::string>>(name, store, description)
       ->check(CLI::Validator(check, ""))
-      ->type_name("N");
-}
-
-CLI::Validator NotNegative() {
-  return CLI::Validator(
-      [](const std::string& word) {
-        return word.starts_with('-') ? std::string("the number can't be negative") : std::string();
-      },
-      "");
+      ->type_name("NODES");
 }
 
 CLI::Validator LeaseSeconds() {
@@ -135,13 +124,10 @@ CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args) {
                            ->add_option("--after", args->after,
                                         "a head or proof that you have verified; the proof must "
                                         "continue its history and keys")
-                           ->check(NotEmpty("name a file, or omit the option"))
                            ->type_name("FILE");
   command
       ->add_option("--accept-unlinked", args->unlinked,
                    "accept that dropped hashes leave no path from the head of this size")
-      ->check(NotNegative())
-      ->check(NotEmpty("give a size, or omit the option"))
       ->needs(after)
       ->type_name("SIZE")
       ->allow_extra_args(false);
@@ -153,24 +139,16 @@ CLI::Option* AddRevisionOption(CLI::App* command, const std::shared_ptr<CommandA
   return command
       ->add_option_function<Revision>(
           name, [args](const Revision& revision) { args->at = revision; }, description)
-      ->check(NotNegative())
       ->type_name("REVISION");
 }
 
-void AddBytes(CLI::App* command, const char* name, std::string* bytes, const char* description) {
+CLI::Option* AddBytes(CLI::App* command, const char* name, std::string* bytes,
+                      const char* description) {
   const auto store = [bytes](const CLI::results_t& typed) {
     *bytes = typed.at(0);
     return true;
   };
-  command->add_option(name, store, description)->required()->type_name("");
-}
-
-CLI::Validator NotEmpty(const std::string& hint) {
-  return CLI::Validator(
-      [hint](const std::string& word) {
-        return word.empty() ? "the value is empty; " + hint : std::string();
-      },
-      "");
+  return command->add_option(name, store, description)->required()->type_name("");
 }
 
 void AddRange(CLI::App* command, const std::shared_ptr<CommandArgs>& args) {
@@ -178,7 +156,6 @@ void AddRange(CLI::App* command, const std::shared_ptr<CommandArgs>& args) {
   CLI::Option* end =
       command->add_option("--to", args->end, "all keys from KEY up to, but not including, END");
   CLI::Option* from = command->add_flag("--from-key", args->from_key, "all keys from KEY on");
-  end->check(NotEmpty("use --from-key for a range without an end"));
   end->type_name("END")->excludes(prefix)->excludes(from);
   prefix->excludes(from);
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cli/data/transaction_handlers.h"
+#include "cli/option_rules.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/streams.h"
 
@@ -81,8 +82,6 @@ CLI::Option* AddNode(CLI::App* command, const char* name, NodeId* node, const ch
 /// Adds an option or a positional argument that takes one or more nodes, as `1,2` or as `1 2`.
 CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* nodes,
                       const char* description);
-/// Rejects a negative number, because CLI11 would read -1 as the largest unsigned value.
-[[nodiscard]] CLI::Validator NotNegative();
 /// Rejects a lease's TTL unless it is a whole number of seconds, from 1 s to 365 days.
 [[nodiscard]] CLI::Validator LeaseSeconds();
 /// Adds an option that takes a revision and stores it in `args->at`.
@@ -91,9 +90,8 @@ CLI::Option* AddRevisionOption(CLI::App* command, const std::shared_ptr<CommandA
 /// Adds --after (the proof file that an audit continues) and --accept-unlinked. Returns the former.
 CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args);
 /// Adds a key or value that is taken exactly as typed; the parser's conversion would change some.
-void AddBytes(CLI::App* command, const char* name, std::string* bytes, const char* description);
-/// Rejects an empty argument, as from an unset shell variable. `hint` says what to write instead.
-[[nodiscard]] CLI::Validator NotEmpty(const std::string& hint);
+CLI::Option* AddBytes(CLI::App* command, const char* name, std::string* bytes,
+                      const char* description);
 /// Adds the options that turn one key into a range.
 void AddRange(CLI::App* command, const std::shared_ptr<CommandArgs>& args);
 

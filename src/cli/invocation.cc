@@ -33,28 +33,20 @@ int ReportResult(const Invocation& command, const Asked& request,
   return FinishOutput(command.streams, result.code);
 }
 
-int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code) {
-  if (!applied || exit_code == 0) {
-    return exit_code;
-  }
-  *streams.err << "cairn: the write was applied; do not repeat it\n";
-  return kExitApplied;
-}
-
 int ReportAdminOutcome(const Invocation& command, const std::string& name,
                        const CommandOutcome& outcome) {
+  std::optional<text::Json> json;
   if (command.json) {
-    text::Json json = OperationJson({name, {}, {}}, outcome.result, false);
-    json.update(outcome.json_fields);
-    *command.streams.out << text::Dump(json) << "\n";
+    json = OperationJson({name, {}, {}}, outcome.result, false);
+    json->update(outcome.json_fields);
   } else {
     *command.streams.out << outcome.text;
   }
   if (!command.json && !outcome.result.ok()) {
     *command.streams.err << "cairn " << name << ": " << outcome.result.message << "\n";
   }
-  const int code = FinishOutput(command.streams, outcome.result.code);
-  return outcome.is_partial ? kExitApplied : code;
+  const int code = FinishJob(command.streams, name, outcome.undone, json);
+  return code == 0 ? ExitCode(outcome.result.code) : code;
 }
 
 }  // namespace cairn::cli

@@ -27,9 +27,6 @@ int ReportResult(const Invocation& command, const Asked& request,
 /// Prints the outcome as JSON, or else its text and its error. Returns the exit code.
 int ReportAdminOutcome(const Invocation& command, const std::string& name,
                        const CommandOutcome& outcome);
-/// Returns the exit code of a command that writes. If the write was `applied` but the command
-/// failed, warns against a retry and returns kExitApplied, so that no script writes twice.
-[[nodiscard]] int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code);
 /// Prints why the command `op` can't be executed. Returns the exit code.
 inline int Reject(const Invocation& command, const std::string& op, const Status& error) {
   return ReportError(command.streams, command.json, op, error);

@@ -32,6 +32,7 @@
 #include "cli/parser.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
+#include "cli/render/safe_output.h"
 #include "cli/server/server.h"
 #include "cli/shell/shell.h"
 #include "cli/verify_command.h"
@@ -209,6 +210,7 @@ void CheckNeeds(const std::string& command) {
 
 int main(int argc, char** argv) {
   cairn::system::ReserveStandardDescriptors();
+  cairn::cli::ProtectTerminal();
   ReportLackOfMemory();
   IgnoreHostModules();
   cairn::keys::InitSodium();
@@ -219,8 +221,8 @@ int main(int argc, char** argv) {
   app.footer(
       "A TIME is a number of seconds, or a duration such as 500ms, 5s, 10m or 1h30m.\n\n"
       "Exit codes: 0 ok, 1 other error, 2 usage, 3 not found or condition failed, 4 unavailable "
-      "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied, 8 applied, but a "
-      "later step failed.");
+      "or full (not applied), 5 outcome unknown, 6 integrity, 7 denied, 8 partly "
+      "done.");
   int exit_code = 0;
   cairn::cli::ServerArgs server;
   cairn::offline::RecoverOptions recover;

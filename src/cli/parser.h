@@ -1,9 +1,7 @@
 #pragma once
 // Parses and runs one command line, for the binary and for the client's console.
 //
-// Options may precede the command. An option's type name selects further rules: a FILE or DIR may
-// begin with ~/, and a TIME may be a duration (base/text/duration.h), which is converted to seconds
-// before it is checked and stored.
+// Options may precede the command. option_rules.h has the rules for their values.
 
 #include <CLI/CLI.hpp>
 #include <string>

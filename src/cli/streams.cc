@@ -10,8 +10,9 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/file.h"
-#include "base/text/duration.h"
+#include "base/system/setting.h"
 #include "base/text/text.h"
+#include "cli/option_rules.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/render.h"
 #include "client/link/cluster_pin.h"
@@ -22,22 +23,20 @@ namespace cairn::cli {
 namespace {
 
 constexpr double kMaxTimeoutSeconds = 86'400;
+constexpr int kExitPartlyDone = 8;
 
 }  // namespace
 
 // The parser must not read CAIRN_TIMEOUT: other commands share --timeout, and through them the
 // variable would override the flag of the command that runs.
 Result<Micros> ResolveTimeout(const GlobalOptions& global) {
+  const char* const name = global.timeout ? "--timeout" : "CAIRN_TIMEOUT";
+  const Result<std::string> variable =
+      global.timeout ? std::string() : system::ReadSetting("", name);
+  CAIRN_RETURN_IF_ERROR(variable.status());
   double seconds = global.timeout.value_or(5);
-  const char* variable = std::getenv("CAIRN_TIMEOUT");
-  const char* name = "--timeout";
-  if (!global.timeout && variable != nullptr && *variable != '\0') {
-    name = "CAIRN_TIMEOUT";
-    if (const std::optional<Micros> time = text::ParseDuration(variable)) {
-      seconds = static_cast<double>(*time) / kSecond;
-    } else if (!CLI::detail::lexical_cast(variable, seconds)) {
-      seconds = 0;
-    }
+  if (std::string word = variable.value(); !word.empty()) {
+    seconds = DurationToSeconds(word).empty() ? std::strtod(word.c_str(), nullptr) : 0;
   }
   if (!(seconds > 0) || seconds > kMaxTimeoutSeconds) {
     return Status::Usage(std::string(name) +
@@ -100,6 +99,29 @@ int FinishOutput(const Streams& streams, Code code) {
     return ExitCode(Code::kOther);
   }
   return ExitCode(code);
+}
+
+int FinishJob(const Streams& streams, const std::string& op, const std::string& undone,
+              std::optional<text::Json> json) {
+  if (json && !undone.empty()) {
+    json->update({{"ok", false}, {"error", CodeName(Code::kOther)}, {"message", undone}});
+  }
+  if (json) {
+    *streams.out << text::Dump(*json) << "\n";
+  }
+  const int code = FinishOutput(streams, Code::kOk);
+  if (!json && !undone.empty()) {
+    *streams.err << "cairn " << op << ": " << undone << "\n";
+  }
+  return code == 0 && !undone.empty() ? kExitPartlyDone : code;
+}
+
+int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code) {
+  if (!applied || exit_code == 0) {
+    return exit_code;
+  }
+  *streams.err << "cairn: the write was applied; do not repeat it\n";
+  return kExitPartlyDone;
 }
 
 int ReportError(const Streams& streams, bool json, const std::string& op, const Status& status) {

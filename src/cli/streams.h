@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text/json.h"
 #include "client/link/transport.h"
 
 namespace cairn::client {
@@ -58,6 +59,15 @@ void AddGlobalOptions(CLI::App* command, GlobalOptions* global);
 /// Flushes the output and returns the exit code for `code`. If the output can't be written, reports
 /// that and returns 1.
 [[nodiscard]] int FinishOutput(const Streams& streams, Code code);
+
+/// Ends the command `op`, whose job is done except for what the sentence `undone` names. Prints
+/// `json`, if there is one. Unless `undone` is empty, reports it there or as an error, and returns 8.
+[[nodiscard]] int FinishJob(const Streams& streams, const std::string& op,
+                            const std::string& undone,
+                            std::optional<text::Json> json = std::nullopt);
+/// Returns the exit code of a command that writes. If the write was `applied` but the command
+/// failed, warns against a retry and returns 8, so that no script writes twice.
+[[nodiscard]] int ExitCodeAfterWrite(const Streams& streams, bool applied, int exit_code);
 
 /// Prints an error of the command `op`, which is empty if unknown. Returns the exit code.
 int ReportError(const Streams& streams, bool json, const std::string& op, const Status& status);

@@ -173,12 +173,6 @@ std::string FormatHelpCommand(const CommandDoc& doc) {
 
 }  // namespace
 
-const CLI::App* FindCommand(const CLI::App& parent, const std::string& word) {
-  const std::vector<const CLI::App*> found =
-      parent.get_subcommands([&word](const CLI::App* each) { return each->check_name(word); });
-  return found.empty() ? nullptr : found.front();
-}
-
 std::string UnknownCommandMessage(const CommandDoc& parent, const std::string& word) {
   const std::string suggestion = SuggestCommand(parent, word);
   return "there is no command " + text::QuoteUnlessSecret(word) + "; " +
@@ -208,7 +202,8 @@ int ReportParseError(const CLI::App& app, const CLI::ParseError& error,
     return report(*parent, UnknownCommandMessage(*parent, *next));
   }
   const CLI::App* command = &app;
-  const CommandDoc* doc = &root;
+  // An option rule may have failed before the parser saw any word.
+  const CommandDoc* doc = app.parsed() ? &root : LeadingCommand(root, args).first;
   while (!command->get_subcommands().empty()) {
     command = command->get_subcommands().front();
     doc = doc->FindSubcommand(command->get_name());

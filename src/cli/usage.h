@@ -17,9 +17,6 @@ namespace cairn::cli {
                                    const std::vector<std::string>& typed,
                                    const std::vector<std::string>& args, const Streams& streams);
 
-/// Returns the subcommand with this name or alias, or null.
-[[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
-
 /// Returns the error message for an unknown subcommand of `parent`, with a suggestion if any fits.
 [[nodiscard]] std::string UnknownCommandMessage(const CommandDoc& parent, const std::string& word);
 

@@ -53,11 +53,8 @@ int VerifyFiles(VerifyArgs args, const Context& context) {
   const auto fail = [&](const Status& status) {
     return ReportError(context.streams, global.json, "verify", status);
   };
-  if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
-      variable != nullptr && args.trust.cluster_key.empty()) {
-    args.trust.cluster_key = variable;
-  }
-  if (args.trust.cluster_key.empty() && !global.config.empty()) {
+  if (args.trust.cluster_key.empty() && std::getenv("CAIRN_CLUSTER_KEY") == nullptr &&
+      !global.config.empty()) {
     const Result<config::Cluster> file = config::LoadCluster(global.config);
     if (!file.ok()) {
       return fail(file.status());
@@ -174,9 +171,8 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
   verify->add_flag("--cluster", args->cluster,
                    "compare the chains and states of the running nodes, and verify the chain");
   verify->add_flag("--full", args->full,
-                   "with --cluster: verify the chain of every node, not just of one");
+                   "with --cluster: verify the chain of every node; exit code 8 if one is missing");
   AddTrustOptions(verify, &args->trust);
-  verify->get_option("--cluster-key")->envname("");  // Only VerifyFiles reads the variable.
   AddUnsignedFlag(verify, &args->is_unsigned);
   AddGlobalOptions(verify, global);
   verify->remove_option(verify->get_option("--key"));

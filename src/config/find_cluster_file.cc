@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "base/common/printable.h"
+#include "base/common/return_if_error.h"
 #include "base/system/home.h"
 #include "base/system/ownership.h"
 #include "base/system/redact_path.h"
+#include "base/system/setting.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "config/host.h"
@@ -41,11 +43,6 @@ std::string BinaryDirectory() {
   std::error_code error;
   const fs::path binary = fs::read_symlink("/proc/self/exe", error);
   return error ? std::string() : binary.parent_path().string();
-}
-
-std::string ConfigPathFromEnv() {
-  const char* variable = std::getenv("CAIRN_CONFIG");
-  return variable == nullptr ? "" : variable;
 }
 
 bool DevBelongsTo(const RunningDev& dev, const fs::path& directory) {
@@ -204,13 +201,14 @@ Result<std::string> SearchClusterFile(const SearchPaths& paths) {
 }
 
 bool IsClusterFileExplicit(const std::string& flag) {
-  return !flag.empty() || !ConfigPathFromEnv().empty();
+  return !flag.empty() || std::getenv("CAIRN_CONFIG") != nullptr;
 }
 
 Result<std::string> FindClusterFile(const std::string& flag) {
-  return IsClusterFileExplicit(flag)
-             ? ResolveExplicitFile(flag.empty() ? ConfigPathFromEnv() : flag)
-             : SearchClusterFile({NormalizePath("."), BinaryDirectory()});
+  const Result<std::string> path = system::ReadSetting(flag, "CAIRN_CONFIG");
+  CAIRN_RETURN_IF_ERROR(path.status());
+  return path->empty() ? SearchClusterFile({NormalizePath("."), BinaryDirectory()})
+                       : ResolveExplicitFile(path.value());
 }
 
 Result<std::string> FindClusterFileForClient(const std::string& flag) {

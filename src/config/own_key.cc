@@ -8,6 +8,7 @@
 #include "base/common/return_if_error.h"
 #include "base/keys/credential.h"
 #include "base/system/home.h"
+#include "base/system/setting.h"
 
 namespace cairn::config {
 namespace {
@@ -41,20 +42,17 @@ std::string UserKeyPath() {
   return home.empty() ? "" : home + "/.config/cairn/client.key";
 }
 
-std::string ExplicitKeyPath(const std::string& flag) {
-  return flag.empty() ? GetEnvOrEmpty("CAIRN_KEY") : flag;
-}
-
 }  // namespace
 
 Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& flag) {
+  const Result<std::string> chosen = system::ReadSetting(flag, "CAIRN_KEY");
+  CAIRN_RETURN_IF_ERROR(chosen.status());
   if (!cluster.has_keys()) {
     return cluster;
   }
-  const std::string explicit_path = ExplicitKeyPath(flag);
   const Result<std::string> readable = keys::PathOrCredential(
-      explicit_path.empty() ? DefaultKeyPath(cluster, "node" + std::to_string(node) + ".key")
-                            : explicit_path,
+      chosen->empty() ? DefaultKeyPath(cluster, "node" + std::to_string(node) + ".key")
+                      : chosen.value(),
       keys::kNodeCredential);
   CAIRN_RETURN_IF_ERROR(readable.status());
   const std::string& path = readable.value();
@@ -71,12 +69,14 @@ Result<Cluster> WithNodeKey(Cluster cluster, NodeId node, const std::string& fla
 }
 
 Result<Cluster> WithClientKey(Cluster cluster, const std::string& flag) {
+  const Result<std::string> chosen = system::ReadSetting(flag, "CAIRN_KEY");
+  CAIRN_RETURN_IF_ERROR(chosen.status());
   if (!cluster.has_keys()) {
     return cluster;
   }
-  if (const std::string explicit_path = ExplicitKeyPath(flag); !explicit_path.empty()) {
+  if (!chosen->empty()) {
     const Result<std::string> readable =
-        keys::PathOrCredential(explicit_path, keys::kClientCredential);
+        keys::PathOrCredential(chosen.value(), keys::kClientCredential);
     return readable.ok() ? WithKeyFile(std::move(cluster), readable.value()) : readable.status();
   }
   const std::string beside = DefaultKeyPath(cluster, "client.key");

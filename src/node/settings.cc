@@ -31,14 +31,19 @@ auto NodeEndpoint(const config::NodeAddress& node) {
 }
 
 /// Returns the names of this node's changed settings that take effect only after a restart.
-std::vector<std::string> SettingsNeedingRestart(const config::NodeAddress& running,
-                                                const config::NodeAddress& file) {
+std::vector<std::string> SettingsNeedingRestart(const config::Cluster& running,
+                                                const config::Cluster& file, NodeId self) {
+  const config::NodeAddress& node = *running.Find(self);
+  const config::NodeAddress& wanted = *file.Find(self);
   std::vector<std::string> names;
   for (const auto& [name, same] :
-       {std::pair("http_port", running.http_port == file.http_port),
-        std::pair("etcd_port", running.etcd_port == file.etcd_port),
-        std::pair("http_urls", running.http_urls == file.http_urls),
-        std::pair("the use of TLS", running.tls.enabled() == file.tls.enabled())}) {
+       {std::pair("http_port", node.http_port == wanted.http_port),
+        std::pair("etcd_port", node.etcd_port == wanted.etcd_port),
+        std::pair("http_urls", node.http_urls == wanted.http_urls),
+        std::pair("the use of TLS", node.tls.enabled() == wanted.tls.enabled()),
+        std::pair("allow_faults", running.allow_faults == file.allow_faults),
+        std::pair("etcd_progress_seconds",
+                  running.etcd_progress_seconds == file.etcd_progress_seconds)}) {
     if (!same) {
       names.emplace_back(name);
     }
@@ -219,6 +224,14 @@ Result<api::FaultDone> Settings::Reload() {
     spdlog::error("the old keys and clients stay: {}", done.status().message());
     return done.status();
   }
+  // The keys are applied anyway, so that a pending restart never delays a revocation.
+  if (const auto names = SettingsNeedingRestart(cluster_, cluster.value(), identity().node);
+      !names.empty()) {
+    const std::string message =
+        done.value() + "; restart this node to apply the change to " + text::JoinWords(names);
+    spdlog::warn(message);
+    return Status(Code::kConditionFailed, message);
+  }
   spdlog::info(done.value());
   return api::FaultDone{done.value(), config::BuildAccessRules(cluster_)};
 }
@@ -276,7 +289,6 @@ bool Settings::ApplyNodes(const config::Cluster& cluster) {
 Result<std::string> Settings::ApplyFile(const config::Cluster& cluster) {
   CAIRN_RETURN_IF_ERROR(CheckChanges(cluster));
   const NodeId self = identity().node;
-  const config::NodeAddress& running = *cluster_.Find(self);
   const config::NodeAddress& file = *cluster.Find(self);
   std::string details;
   if (certificates_->has_tls() && file.tls.enabled()) {
@@ -288,13 +300,6 @@ Result<std::string> Settings::ApplyFile(const config::Cluster& cluster) {
     if (!file.tls.client_ca.empty()) {
       details += "; client certificates are verified against " + file.tls.client_ca;
     }
-  }
-  std::vector<std::string> need_restart = SettingsNeedingRestart(running, file);
-  if (cluster.allow_faults != cluster_.allow_faults) {
-    need_restart.emplace_back("allow_faults");
-  }
-  if (!need_restart.empty()) {
-    details += "; restart this node to apply the change to " + text::JoinWords(need_restart);
   }
   if (const std::string warning = config::WildcardWarning(cluster.clients); !warning.empty()) {
     details += "; warning: " + warning;

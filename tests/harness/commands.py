@@ -34,3 +34,8 @@ def examples(text):
 def arguments(example):
     """The words that a shell gives to cairn."""
     return shlex.split(re.split(r" [|<>&]", example[example.index("cairn "):])[0])[1:]
+
+
+def positionals(text):
+    """The names of the arguments in a help, in order."""
+    return re.findall(r"(?m)^  (\S+)", text.partition("\nArguments:")[2].partition("\n\n")[0])

@@ -108,17 +108,13 @@ class KindsOfFiles(_InTheFolder):
                 with self.subTest(other=other, command=command[0]):
                     self.assertEqual(done.code, code, done)
 
-    def test_a_command_that_is_taken_as_a_path_gets_a_warning(self):
-        for words in (("backup", "list"), ("backup", "verfy"), ("init", "status")):
-            self.assertIn(f'warning: "{words[1]}" is not a subcommand', self.cairn(*words).err)
-            self.assertTrue((self.folder / words[1]).exists())
-        for words in (
-            ("backup", "list"),
-            ("backup", "./restore"),
-            ("backup", "monday"),
-            ("get", "color"),
-        ):
-            self.assertNotIn("warning", self.cairn(*words).err)
+    def test_a_command_is_taken_as_a_path_only_if_that_exists(self):
+        for word in ("list", "verfy"):
+            done = self.cairn("backup", word)
+            self.assertEqual((done.code, (self.folder / word).exists()), (2, False), done)
+        for word in ("./list", "list", "monday", "backup"):
+            done = self.cairn("backup", word)
+            self.assertEqual((done.code, (self.folder / word).exists()), (0, True), done)
 
 
 class WrittenEntries(_InTheFolder):

@@ -142,7 +142,7 @@ class DevByCommand(ProcessTest):
 
     def test_init_takes_no_number_for_a_folder_and_its_cluster_takes_no_damage(self):
         self.assertIn("--nodes 3", self.cairn("init", "3", code=2).err)
-        self.assertIn("DIR is empty", self.cairn("init", "", code=2).err)
+        self.assertIn("DIR: the value is empty", self.cairn("init", "", code=2).err)
         self.assertFalse((self.folder / "3").exists())
         file = pathlib.Path(self.begin("--nodes", "1")["cluster_file"])
         file.write_text(file.read_text().replace("allow_faults = true", "allow_faults = false"))

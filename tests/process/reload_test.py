@@ -1,5 +1,7 @@
 """`cairn keys reload` takes new settings as a whole or not at all, and says which."""
 
+import pathlib
+import re
 import ssl
 import subprocess
 import urllib.request
@@ -71,12 +73,37 @@ class Reload(ProcessTest):
         self.assertIn(f"{self.folder}/new.pem", self.reload(0))
         self.assert_serves(self.trust("new"))
 
-    def test_what_only_a_restart_follows_is_named_each_time(self):
+    def test_a_setting_that_needs_a_restart_fails_each_reload_but_delays_no_client(self):
         self.assertEqual(self.cluster.cairn("keys", "init").code, 0)
         self.cluster.form()
-        self.change("etcd_port", "# etcd_port")
-        for _ in range(2):
-            self.assertIn("restart this node to apply the change to etcd_port", self.reload(0))
+        key = self.folder / "ann.key"
+        ann = self.cluster.cairn("keys", "new", "ann", "--out", key).text
+        text = self.cluster.config.read_text() + "\n" + ann
+        changes = {
+            "allow_faults": ("allow_faults = true", ""),
+            "etcd_progress_seconds": ("[cluster]", "[cluster]\netcd_progress_seconds = 5"),
+            "etcd_port": ("etcd_port", "# etcd_port"),
+            "http_port": ("http_port", "# http_port"),
+            "http_urls": ("[[node]]", '[[node]]\nhttp_urls = ["https://proxy.example"]'),
+            "http_cert": ('http_cert = "old.pem"\nhttp_key = "old.key"', "")}
+        # Other tests show that a reload applies these, or refuses the whole file.
+        others = {"name", "key", "insecure", "plain_links", "http_key", "http_client_ca", "id",
+                  "host", "client_port", "peer_port"}
+        page = pathlib.Path(__file__).parents[2] / "docs/reference/configuration.md"
+        settings = re.findall(r"(?m)^\| `(\w+)` ", page.read_text().split("## `[[client]]`")[0])
+        self.assertEqual(set(settings), others | set(changes))
+        for name, (old, new) in changes.items():
+            with self.subTest(name):
+                changed = text.replace(old, new)
+                if name == "http_cert":  # With keys, HTTP and etcd's API need TLS.
+                    changed = re.sub(r"(http|etcd)_port.*", "", changed)
+                self.cluster.config.write_text(changed)
+                for _ in range(2):
+                    self.assertRegex(self.reload(8), "restart this node to apply the change to .*"
+                                     + name.replace("http_cert", "TLS"))
+        self.assertEqual(self.cluster.cairn("get", "a", "--key", key).code, 3)
+        self.cluster.config.write_text(text)
+        self.reload(0)
 
 
 class MissedFiles(ProcessTest):

@@ -16,7 +16,7 @@ ProgressLine::ProgressLine(std::ostream* terminal, Micros interval)
 ProgressLine::~ProgressLine() { Erase(); }
 
 std::ostream* ProgressLine::Terminal() {
-  return ::isatty(STDERR_FILENO) == 1 ? &std::cerr : nullptr;
+  return ::isatty(STDERR_FILENO) == 1 ? &std::clog : nullptr;
 }
 
 void ProgressLine::Show(std::uint64_t done, std::uint64_t total,

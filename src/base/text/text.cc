@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/text/controls.h"
+
 namespace cairn::text {
 namespace {
 
@@ -37,11 +39,21 @@ std::size_t CharacterLength(std::string_view bytes, std::size_t at) {
   return overlong || surrogate || too_large ? 0 : length;
 }
 
-/// Includes the C1 controls U+0080 … U+009F, because terminals obey some of them.
-bool IsControl(std::string_view bytes, std::size_t at, std::size_t length) {
-  const std::uint8_t first = ByteAt(bytes, at);
-  return first < 0x20 || first == 0x7F ||
-         (length == 2 && first == 0xC2 && ByteAt(bytes, at + 1) < 0xA0);
+/// Returns the code point of a valid character of up to three bytes; 0xFFFF for a longer one.
+unsigned CodePoint(std::string_view character) {
+  unsigned point = ByteAt(character, 0) & (character.size() == 1 ? 0x7FU : 0x1FU);
+  for (std::size_t i = 1; i < character.size(); ++i) {
+    point = point << 6U | (ByteAt(character, i) & 0x3FU);
+  }
+  return character.size() > 3 ? 0xFFFF : point;
+}
+
+/// Includes the C1 controls, because terminals obey some of them, and the characters that override
+/// the direction of the text after them.
+bool IsControl(std::string_view character) {
+  const unsigned point = CodePoint(character);
+  return point < 0x20 || (point >= 0x7F && point < 0xA0) || (point >= 0x202A && point <= 0x202E) ||
+         (point >= 0x2066 && point <= 0x2069);
 }
 
 void AppendEscape(std::uint8_t byte, std::string* text) {
@@ -116,7 +128,7 @@ std::string Quote(std::string_view bytes, std::size_t limit) {
     if (first == '"' || first == '\\') {
       text.push_back('\\');
       text.push_back(static_cast<char>(first));
-    } else if (length == 0 || IsControl(bytes, at, length)) {
+    } else if (length == 0 || IsControl(bytes.substr(at, length))) {
       for (std::size_t i = 0; i < std::max<std::size_t>(length, 1); ++i) {
         AppendEscape(ByteAt(bytes, at + i), &text);
       }
@@ -128,6 +140,24 @@ std::string Quote(std::string_view bytes, std::size_t limit) {
   text += "\"";
   if (at < bytes.size()) {
     text += "... (" + std::to_string(bytes.size()) + " bytes)";
+  }
+  return text;
+}
+
+std::string EscapeControls(std::string_view bytes) {
+  std::string text;
+  while (!bytes.empty()) {
+    const std::string_view character = bytes.substr(0, CharacterLength(bytes, 0));
+    if (character.empty()) {
+      AppendEscape(ByteAt(bytes, 0), &text);
+    } else if (IsControl(character) && character != "\n" && character != "\t") {
+      std::array<char, 12> escape{};
+      std::snprintf(escape.data(), escape.size(), "\\u%04x", CodePoint(character));
+      text += escape.data();
+    } else {
+      text += character;
+    }
+    bytes.remove_prefix(std::max<std::size_t>(character.size(), 1));
   }
   return text;
 }

@@ -222,7 +222,7 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
   load::BenchRun run{op, options, number, {}, 0};
   load::LoadGenerator load(cluster_, options, streams_.environment(cluster_file_));
   const auto show_progress = [&](const load::LoadProgress& progress) {
-    *streams_.err << "\r\x1b[K" << load::FormatBenchProgress(run, progress) << std::flush;
+    std::clog << "\r\x1b[K" << load::FormatBenchProgress(run, progress) << std::flush;
   };
   const Micros cpu = CpuTime();
   const auto start_time = std::chrono::steady_clock::now();
@@ -231,7 +231,7 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - start_time;
   run.cpu = static_cast<double>(CpuTime() - cpu) / 1e6 / std::max(elapsed.count(), 1e-6);
   if (show_progress_) {
-    *streams_.err << "\r\x1b[K" << std::flush;
+    std::clog << "\r\x1b[K" << std::flush;
   }
   CAIRN_RETURN_IF_ERROR(result.status());
   has_written_ = has_written_ || options.op != load::LoadOp::kGet;
@@ -262,14 +262,11 @@ int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& 
     status = bench.Run();
   }
   const Status deleted = bench.DeleteKeys();
-  if (!deleted.ok()) {
-    *streams.err << "cairn bench: " << deleted.message() << "\n";
-  }
+  const int code = FinishJob(streams, "bench", deleted.message());
   if (!status.ok()) {
     return ReportError(streams, global.json, "bench", status);
   }
-  const int code = FinishOutput(streams, bench.last_error());
-  return code == 0 && !deleted.ok() ? kExitApplied : code;
+  return bench.last_error() == Code::kOk ? code : ExitCode(bench.last_error());
 }
 
 void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams) {
@@ -293,18 +290,18 @@ void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Str
   app->add_option("--node", args->nodes,
                   "send to these nodes, to `all`, or to the `leader` (default: leader)")
       ->delimiter(',')
-      ->type_name("N[,N...]");
+      ->type_name("NODES");
   app->add_option("--rate", args->rate,
                   "operations per second, timed from when each is due (default: each client "
                   "sends the next when it has its answer)")
       ->check(CLI::Range(0.001, 1e7))
-      ->type_name("R");
+      ->type_name("N");
   app->add_option("--keys", args->keys, "size of the key space (default: 100000)")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{9'999'999'999}))
-      ->type_name("K");
+      ->type_name("N");
   app->add_option("--value-size", args->value_size, "bytes of a value (default: 100)")
       ->check(CLI::Range(std::size_t{0}, kMaxValueBytes))
-      ->type_name("B");
+      ->type_name("N");
   app->add_option("--warmup", args->warmup, "how long to run before measuring (default: 2s)")
       ->check(CLI::Range(0.0, kMaxBenchSeconds))
       ->type_name("TIME");

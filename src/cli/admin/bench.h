@@ -27,7 +27,7 @@ struct BenchArgs {
 };
 
 /// Runs the benchmark and returns the exit code: that of the most frequent error in the last run
-/// that had errors, else kExitApplied if the benchmark's keys could not be deleted, else 0.
+/// that had errors, else 8 if the benchmark's keys could not be deleted, else 0.
 int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams);
 
 void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams);

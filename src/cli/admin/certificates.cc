@@ -167,7 +167,6 @@ void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client) {
     app->add_option(name, list,
                     "a new client may " + permission + " keys under this prefix; repeatable")
         ->type_name("PREFIX")
-        ->check(NotEmpty("name a prefix"))
         ->allow_extra_args(false)
         ->needs(client);
   };

@@ -8,14 +8,11 @@
 
 namespace cairn::cli {
 
-/// The exit code of a command that changed the cluster and then failed.
-inline constexpr int kExitApplied = 8;
-
 struct CommandOutcome {
   client::OperationResult result = {};
   std::string text = {};  ///< Human-readable output; usually empty after an error.
   text::Json json_fields = text::Json::object();  ///< Added to the command's JSON output.
-  bool is_partial = false;  ///< The cluster applied the request, but a later step failed.
+  std::string undone = {};  ///< What remains to do after a result that is ok; see FinishJob.
 };
 
 }  // namespace cairn::cli

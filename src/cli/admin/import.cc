@@ -203,7 +203,6 @@ void AddImport(CLI::App* parent, int* exit_code, const Streams& streams) {
   app->add_option("--config", args->config, "the file of the new cluster")->type_name("FILE");
   app->add_option("--out", args->out, "a new or empty directory for node1, node2 and so on")
       ->type_name("DIR")
-      ->check(NotEmpty("name a new or empty directory"))
       ->required();
   CLI::Option* skip = app->add_flag("--skip")->description(
       "continue above all revisions that the source may have issued "

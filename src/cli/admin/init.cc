@@ -52,9 +52,6 @@ struct InitPlan {
 };
 
 Status ValidateInitArgs(const InitArgs& args) {
-  if (args.directory.empty()) {
-    return Status::Usage("DIR is empty; leave it out to use the current folder");
-  }
   if (args.directory.find_first_not_of("0123456789") == std::string::npos) {
     return Status::Usage("write --nodes " + args.directory + " for so many nodes, or ./" +
                          args.directory + " for a folder of that name");
@@ -64,7 +61,7 @@ Status ValidateInitArgs(const InitArgs& args) {
     return Status::Usage("write --hosts " + args.hosts.front() + "," + args.directory +
                          " for two hosts, or ./" + args.directory + " for a folder of that name");
   }
-  if (args.name.empty() || args.name.size() > kMaxClusterNameBytes || !text::IsUtf8(args.name)) {
+  if (args.name.size() > kMaxClusterNameBytes || !text::IsUtf8(args.name)) {
     return Status::Usage("--name takes 1 to " + std::to_string(kMaxClusterNameBytes) +
                          " bytes of UTF-8");
   }

@@ -201,8 +201,13 @@ int ReloadKeys(const Invocation& command) {
   const bool nodes_differ = distinct_rules.size() > 1;
   Code code = nodes_differ ? Code::kIntegrity : Code::kOk;
   std::vector<NodeId> outdated;
+  std::vector<NodeId> to_restart;
   for (const auto& [node, reply] : replies) {
-    code = reply.ok() ? code : reply.status().code();
+    if (reply.status().code() == Code::kConditionFailed) {  // The rest of its file is in effect.
+      to_restart.push_back(node);
+    } else if (!reply.ok()) {
+      code = reply.status().code();
+    }
     std::string message = reply.ok() ? reply->words : reply.status().message();
     const std::vector<std::string> differences =
         reply.ok() ? AccessDifferences(reply->access, client.cluster())
@@ -228,7 +233,11 @@ int ReloadKeys(const Invocation& command) {
         << client.cluster().path << " is not in effect on " << text::NodesText(outdated)
         << ". If that file is the current one, copy it to every node and reload again.\n";
   }
-  return FinishOutput(command.streams, code);
+  const int finished = FinishJob(command.streams, "keys reload",
+                                 to_restart.empty() ? ""
+                                                    : "some changes are not in effect; restart " +
+                                                          text::NodesText(to_restart));
+  return code == Code::kOk ? finished : ExitCode(code);
 }
 
 }  // namespace
@@ -277,7 +286,6 @@ void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams st
           ->add_option(
               "--add", args->name,
               "write the token's hash into the cluster file, for this new or existing client")
-          ->check(NotEmpty("name a client"))
           ->type_name("NAME");
   add_entry_options(token, owner)->needs(owner);
   AddPrefixOptions(token, &args->limits, owner);

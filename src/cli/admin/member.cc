@@ -319,7 +319,6 @@ void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
     app->add_option("--host", args->host,
                     "the node's machine; writes its entry and the cluster key into the cluster "
                     "file (default: the entry that the file has)")
-        ->check(NotEmpty("name the node's machine"))
         ->type_name("HOST");
   }
   if (change.waits_for_node) {

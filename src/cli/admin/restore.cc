@@ -179,7 +179,6 @@ void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams) {
       ->type_name("FILE");
   app->add_option("--out", args->out, "a new or empty directory for node1, node2 and so on")
       ->type_name("DIR")
-      ->check(NotEmpty("name a new or empty directory"))
       ->required();
   const CLI::Validator number = CLI::Range(Slot{1}, Slot{1} << 56).description("");
   CLI::Option* slot =

@@ -32,6 +32,9 @@ constexpr const char* kPruneInterrupted =
     "`cairn status` "
     "shows the progress\n";
 
+constexpr const char* kValuesRemain =
+    "pruned values remain on some nodes; fix the cause, and prune again";
+
 struct RetentionArgs {
   std::optional<std::string> policy = std::nullopt;
   std::optional<std::string> cluster_name = std::nullopt;
@@ -46,7 +49,7 @@ using ClusterNamePrompt = std::function<std::string(const std::string& blocks)>;
 void AddLeftovers(const std::vector<client::LeftoverFiles>& leftovers, CommandOutcome* outcome) {
   outcome->json_fields["leftovers"] = text::Json::array();
   for (const auto& [node, files, is_archive] : leftovers) {
-    outcome->is_partial = outcome->is_partial || !is_archive;
+    outcome->undone = is_archive ? outcome->undone : kValuesRemain;
     outcome->json_fields["leftovers"].push_back({{"node", node}, {"files", files}});
     outcome->text +=
         "node " + std::to_string(node) + " " + std::string(api::kLeftoverNotePrefix) + files + "\n";
@@ -146,11 +149,7 @@ CommandOutcome ExecutePrune(client::Client* client, const std::string& name, boo
     outcome.json_fields["pending_nodes"].push_back(pending.node);
   }
   AddLeftovers(client::AwaitErasure(*client, unpruned, report_once), &outcome);
-  outcome.is_partial = outcome.is_partial || !unpruned.empty();
-  if (outcome.is_partial) {
-    outcome.result.code = Code::kOther;
-    outcome.result.message = "pruned values remain on some nodes; fix the cause, and prune again";
-  }
+  outcome.undone = unpruned.empty() ? outcome.undone : kValuesRemain;
   return outcome;
 }
 
@@ -211,13 +210,8 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
       app, context, "retain", "Show or set which blocks the cluster keeps",
       std::make_shared<CommandArgs>(),
       [args](const Invocation& command, const CommandArgs&) { return RunRetain(command, *args); });
-  // A callback is needed to reject an empty argument instead of treating it as absent.
-  const auto set_policy = [args](const CLI::results_t& typed) {
-    args->policy = typed.at(0);
-    return true;
-  };
   retain
-      ->add_option("POLICY", set_policy,
+      ->add_option("POLICY", args->policy,
                    "`all` keeps everything, `compacted` deletes what clients have compacted, and a "
                    "period such as 12h or 30d deletes what is older; for admins")
       ->type_name("");
@@ -235,9 +229,8 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   prune->add_flag("--no-wait", args->no_wait,
                   "return once the cluster has agreed, before the nodes have deleted their blocks");
   for (CLI::App* subcommand : {retain, prune}) {
-    subcommand->add_option_function<std::string>(
-        "CLUSTER_NAME", [args](const std::string& name) { args->cluster_name = name; },
-        "the cluster's name, to confirm without a prompt");
+    subcommand->add_option("CLUSTER_NAME", args->cluster_name,
+                           "the cluster's name, to confirm without a prompt");
   }
 }
 

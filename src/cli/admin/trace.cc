@@ -20,6 +20,7 @@
 #include "cli/command.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/colours.h"
+#include "cli/render/safe_output.h"
 #include "client/membership_view.h"
 #include "client/trace_feed.h"
 
@@ -224,7 +225,8 @@ void TraceRunner::Print(const std::vector<TraceLine>& lines) {
     if (json_) {
       *streams_.out << text::Dump(TraceJson(line)) << "\n";
     } else if (colour_) {
-      *streams_.out << NodeColour(line.node) << TraceText(line) << kNoColour << "\n";
+      PrintStyled(NodeColour(line.node), TraceText(line));
+      *streams_.out << "\n";
     } else {
       *streams_.out << TraceText(line) << "\n";
     }
@@ -324,7 +326,7 @@ void AddTrace(CLI::App* parent, GlobalOptions* global, int* exit_code, const Str
   app->add_option("KINDS", args->kinds,
                   "any of peers, blocks, disk and heartbeats (default: the first three)")
       ->type_name("");
-  AddNodes(app, "--nodes", &args->nodes, "only these nodes")->type_name("N[,N...]");
+  AddNodes(app, "--nodes", &args->nodes, "only these nodes");
   app->add_option("--html", args->html,
                   "record until Ctrl-C, and save one HTML file that replays the events")
       ->type_name("FILE");

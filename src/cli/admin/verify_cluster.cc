@@ -65,6 +65,9 @@ class ClusterVerifier {
     if (verdict_.status.ok()) {
       verdict_.status = CompareStates(table);
     }
+    if (verdict_.status.ok() && full) {
+      verdict_.undone = DescribeUnverifiedNodes();
+    }
     return std::move(verdict_);
   }
 
@@ -261,6 +264,19 @@ class ClusterVerifier {
           equal.ok() && equal->size() > 1 && std::ranges::count(equal.value(), node.node) > 0;
     }
     return equal.status();
+  }
+
+  [[nodiscard]] std::string DescribeUnverifiedNodes() const {
+    std::vector<NodeId> ids;
+    for (const NodeVerdict& node : verdict_.nodes) {
+      if (!node.problem.ok() || (!node.has_equal_state && verdict_.nodes.size() > 1)) {
+        ids.push_back(node.node);
+      }
+    }
+    return ids.empty() ? ""
+                       : "the chain or state of " + text::NodesText(ids) +
+                             " was not verified; check `cairn status`, or leave --full out to "
+                             "verify only the nodes that answer";
   }
 
   [[nodiscard]] Status OverallStatus() const {

@@ -43,6 +43,7 @@ struct ClusterVerdict {
   std::uint64_t requests = 0;  ///< Requests in the verified blocks.
   /// kIntegrity if nodes differ or a block is invalid; kUnavailable if no majority answers.
   Status status;
+  std::string undone;  ///< What a full check that found no fault could not cover.
 };
 
 /// Checks the blocks that are decided at the time of the call, and retries if a node prunes them

@@ -64,9 +64,8 @@ void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context) {
       parent, context, "wait", "Wait until the cluster is in a given state",
       std::make_shared<CommandArgs>(),
       [conditions, global = context->global](const Invocation& command, const CommandArgs&) {
-        const char* const variable = std::getenv("CAIRN_TIMEOUT");
         return RunWait(command, *conditions,
-                       global->timeout || (variable != nullptr && *variable != '\0'));
+                       global->timeout || std::getenv("CAIRN_TIMEOUT") != nullptr);
       });
   app->get_option("--timeout")
       ->description("how long to wait (default: $CAIRN_TIMEOUT, else 30 seconds)");

@@ -99,7 +99,6 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("");
   backup
       ->add_option("--after", args->old, "write only the blocks that follow this backup or archive")
-      ->check(NotEmpty("name the last backup, or leave the option out for a full one"))
       ->type_name("FILE");
   AddNode(backup, "--node", &args->node, "ask this node first (default: a follower)");
   AddTrustOptions(backup, &args->trust);
@@ -127,9 +126,8 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
       AddCommand(app, context, "export", "Print all keys or a range at one revision, as JSON lines",
                  export_args, RunExport);
   AddBytes(export_app, "KEY", &export_args->key,
-           "the key to export, or the start of a range (default: all keys)");
-  export_app->get_option("KEY")->required(false)->check(
-      NotEmpty("leave KEY out to export all keys"));
+           "the key to export, or the start of a range (default: all keys)")
+      ->required(false);
   AddRange(export_app, export_args);
   for (const char* range : {"--prefix", "--to", "--from-key"}) {
     export_app->get_option(range)->needs("KEY");

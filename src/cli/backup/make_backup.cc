@@ -323,7 +323,7 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
         << head.head.head.origin << "\n";
   }
   const int code = FinishOutput(is_silent ? command.streams : report_streams, Code::kOk);
-  return code == 0 && job->nodes.may_lack_writes ? kExitApplied : code;
+  return code == 0 && job->nodes.may_lack_writes ? 8 : code;
 }
 
 }  // namespace cairn::cli

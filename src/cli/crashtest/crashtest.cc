@@ -492,19 +492,16 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
                              const char* description) {
     return command->add_option(name, value, description)->type_name(type);
   };
-  const CLI::Validator not_empty = NotEmpty("leave the option out");
   CLI::Option* faults =
       add("--faults", options->faults, "LIST", "the faults to inject (default: all)");
-  add("--setup", options->run.setup, "SHELL", "run this before each run, without faults")
-      ->check(not_empty);
+  add("--setup", options->run.setup, "SHELL", "run this before each run, without faults");
   add("--service", options->run.services, "SHELL",
       "keep this running beside COMMAND and the check; may be repeated")
-      ->allow_extra_args(false)
-      ->check(not_empty);
+      ->allow_extra_args(false);
   add("--check", options->run.check, "SHELL",
-      "run this after each run, without faults; it must exit 0")
-      ->check(not_empty);
-  add("--prefix", options->run.prefix, "PREFIX", "test only the calls that touch this prefix");
+      "run this after each run, without faults; it must exit 0");
+  AllowEmpty(
+      add("--prefix", options->run.prefix, "PREFIX", "test only the calls that touch this prefix"));
   add("--etcd-port", options->run.etcd_port, "PORT",
       "serve etcd's API at this port, and leave $ETCDCTL_ENDPOINTS unset")
       ->check(CLI::Range(1024, 65535));
@@ -533,7 +530,7 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
       ->check(CLI::Range(0.1, 3600.0));
   add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
       ->check(CLI::Range(1, 64));
-  add("--junit", options->junit, "FILE", "also write the results as JUnit XML")->check(not_empty);
+  add("--junit", options->junit, "FILE", "also write the results as JUnit XML");
   command->add_flag("--json", options->json, "print JSON");
   command->add_option(kForwardOption, options->forward_to)->group("");
 }

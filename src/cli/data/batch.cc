@@ -201,7 +201,7 @@ class BatchRunner {
 
   void PrintSummary(const Status& status) const {
     if (progress_) {
-      *streams_.err << "\r\x1b[K";
+      std::clog << "\r\x1b[K";
     }
     for (const std::string& warning : export_.warnings()) {
       *streams_.err << "cairn batch: warning: " << warning << "\n";
@@ -507,7 +507,7 @@ class BatchRunner {
     if (const Micros now = system::MonotonicNow();
         progress_ && now >= last_progress_time_ + kBatchProgressInterval) {
       last_progress_time_ = now;
-      *streams_.err << "\r\x1b[K" << text::CountText(executed_) << " lines" << std::flush;
+      std::clog << "\r\x1b[K" << text::CountText(executed_) << " lines" << std::flush;
     }
     return failure;
   }

@@ -12,6 +12,7 @@
 #include "cli/data/batch.h"
 #include "cli/data/key_handlers.h"
 #include "cli/proofs/proof_commands.h"
+#include "cli/render/safe_output.h"
 
 namespace cairn::cli {
 namespace {
@@ -20,9 +21,7 @@ constexpr char kDashesFooter[] =
     "Write -- before a KEY or VALUE that begins with a dash: cairn put -- -key -value";
 
 Status CheckNoTrustOptions(const CommandArgs& args) {
-  const char* const env_key = std::getenv("CAIRN_CLUSTER_KEY");
-  return args.trust.recoveries.empty() &&
-                 args.trust.cluster_key == (env_key == nullptr ? "" : env_key)
+  return args.trust.recoveries.empty() && args.trust.cluster_key.empty()
              ? Status::Ok()
              : Status::Usage("--cluster-key and --accept-recovery check a proof: add --proof FILE");
 }
@@ -48,6 +47,9 @@ int HandleGet(const Invocation& command, const CommandArgs& args) {
   if (args.is_range() && args.raw) {
     return Reject(command, "get",
                   Status::Usage("--raw prints one value, and a range has many: leave it out"));
+  }
+  if (args.raw && command.streams.console_client == nullptr) {
+    AllowRawOutput();
   }
   if (!args.file.empty()) {
     return GetWithProof(command, args, /*is_history=*/false);
@@ -118,9 +120,7 @@ int HandleDel(const Invocation& command, const CommandArgs& args) {
 /// Adds the options that select a range and control how it is printed.
 void AddRangeReadOptions(CLI::App* get, const std::shared_ptr<CommandArgs>& args) {
   AddRange(get, args);
-  get->add_option("--limit", args->range.limit, "print at most N keys of a range")
-      ->check(NotNegative())
-      ->type_name("N");
+  get->add_option("--limit", args->range.limit, "print at most N keys of a range")->type_name("N");
   CLI::Option* keys =
       get->add_flag("--keys-only", args->range.keys_only, "print a range without its values");
   CLI::Option* count =
@@ -137,7 +137,6 @@ void AddConditions(CLI::App* command, const std::shared_ptr<CommandArgs>& args) 
           "--if-revision",
           [args](const Revision& revision) { args->condition.revision = revision; },
           "only if KEY was last written at this revision; else exit code 3")
-      ->check(NotNegative())
       ->type_name("N");
   command->add_flag("--prev", args->previous, "print what was replaced or deleted");
 }
@@ -146,17 +145,17 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto put_args = std::make_shared<CommandArgs>();
   CLI::App* put = AddCommand(app, context, "put", "Write VALUE under KEY", put_args, HandlePut);
   AddBytes(put, "KEY", &put_args->key, "1 to 4096 bytes");
-  AddBytes(put, "VALUE", &put_args->value, "up to 1.5 MiB; - reads standard input to its end");
+  AllowEmpty(
+      AddBytes(put, "VALUE", &put_args->value, "up to 1.5 MiB; - reads standard input to its end"));
   put->add_flag("--if-absent", put_args->condition.absent,
                 "only if KEY does not exist; else exit code 3");
-  put->add_option_function<std::string>(
-         "--if-value", [put_args](const std::string& v) { put_args->condition.value = v; },
-         "only if KEY has this value; else exit code 3")
+  AllowEmpty(put->add_option_function<std::string>(
+                 "--if-value", [put_args](const std::string& v) { put_args->condition.value = v; },
+                 "only if KEY has this value; else exit code 3"))
       ->type_name("OLD");
   AddConditions(put, put_args);
   CLI::Option* lease =
       put->add_option("--lease", put_args->lease, "delete KEY when this lease ends")
-          ->check(NotEmpty("write the id that `cairn lease grant` printed"))
           ->type_name("ID");
   put->add_option("--ttl", put_args->ttl, "delete KEY after this time, such as 90s or 10m")
       ->check(LeaseSeconds())
@@ -164,7 +163,6 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->type_name("TIME");
   put->add_option("--receipt", put_args->receipt_file,
                   "save a proof of the write, which can be verified without the cluster")
-      ->check(NotEmpty("name the file for the receipt"))
       ->type_name("FILE");
   put->add_flag("--no-outcome", put_args->no_outcome,
                 "the receipt proves only that the put was decided, not what it did")
@@ -177,7 +175,8 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto del_args = std::make_shared<CommandArgs>();
   CLI::App* del =
       AddCommand(app, context, "del", "Delete KEY, or a range of keys", del_args, HandleDel);
-  AddBytes(del, "KEY", &del_args->key, "the key to delete; exit code 3 if there is none");
+  AllowEmpty(
+      AddBytes(del, "KEY", &del_args->key, "the key to delete; exit code 3 if there is none"));
   AddRange(del, del_args);
   del->add_flag("--all", del_args->all,
                 "allow an empty KEY: del \"\" --prefix --all deletes every key");
@@ -194,8 +193,8 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
                                return RunCas(command, parsed.key, parsed.old, parsed.value);
                              });
   AddBytes(cas, "KEY", &args->key, "the key to write");
-  AddBytes(cas, "OLD", &args->old, "the value that KEY must have");
-  AddBytes(cas, "NEW", &args->value, "the value to write");
+  AllowEmpty(AddBytes(cas, "OLD", &args->old, "the value that KEY must have"));
+  AllowEmpty(AddBytes(cas, "NEW", &args->value, "the value to write"));
   cas->footer(kDashesFooter);
 
   CLI::App* txn = AddCommand(
@@ -236,7 +235,7 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
                              args, [](const Invocation& command, const CommandArgs& parsed) {
                                return HandleGet(command, parsed);
                              });
-  AddBytes(get, "KEY", &args->key, "the key to read; exit code 3 if there is none");
+  AllowEmpty(AddBytes(get, "KEY", &args->key, "the key to read; exit code 3 if there is none"));
   get->add_flag("--raw", args->raw, "print only the bytes, without a newline");
   AddRangeReadOptions(get, args);
   AddRevisionOption(get, args, "--at", "read the store as it was at this revision");
@@ -246,7 +245,6 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
   CLI::Option* proof =
       get->add_option("--proof", args->file,
                       "save a proof of the value, its absence or the whole range")
-          ->check(NotEmpty("name the file for the proof"))
           ->excludes("--stale", "--limit", "--keys-only", "--count", "--descending")
           ->type_name("FILE");
   get->add_flag("--hash-only", args->hash_only,
@@ -262,22 +260,18 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
   auto args = std::make_shared<CommandArgs>();
   CLI::App* history = AddCommand(app, context, "history", "Print the versions of KEY, newest first",
                                  args, HandleHistory);
-  AddBytes(history, "KEY", &args->key, "the key; exit code 3 if it has no versions");
-  history->add_option("--limit", args->range.limit, "print at most N versions")
-      ->check(NotNegative())
-      ->type_name("N");
+  AllowEmpty(AddBytes(history, "KEY", &args->key, "the key; exit code 3 if it has no versions"));
+  history->add_option("--limit", args->range.limit, "print at most N versions")->type_name("N");
   AddNode(history, "--node", &args->node, "ask this node first");
   CLI::Option* proof =
       history
           ->add_option("--proof", args->file, "save a proof of all puts and deletes, oldest first")
-          ->check(NotEmpty("name the file for the proof"))
           ->excludes("--limit")
           ->type_name("FILE");
   history->add_flag("--prefix", args->prefix, "prove all keys that begin with KEY")->needs(proof);
   history
       ->add_option("--from", args->from,
                    "the proof's first revision (default: the oldest kept, or where --after ends)")
-      ->check(NotNegative())
       ->needs(proof)
       ->type_name("REVISION");
   AddRevisionOption(history, args, "--at", "the proof's last revision (default: the newest)")
@@ -305,7 +299,7 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
                    return RunWatch(command, {.from = parsed.key, .to = parsed.span_end()},
                                    parsed.at, parsed.previous);
                  });
-  AddBytes(watch, "KEY", &watch_args->key, "the key, or the beginning of the range");
+  AllowEmpty(AddBytes(watch, "KEY", &watch_args->key, "the key, or the beginning of the range"));
   AddRange(watch, watch_args);
   AddRevisionOption(watch, watch_args, "--from",
                     "start at this revision (default: the next change)");

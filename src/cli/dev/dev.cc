@@ -27,6 +27,7 @@
 #include "cli/dev/dev_page_server.h"
 #include "cli/dev/dev_setup.h"
 #include "cli/render/colours.h"
+#include "cli/render/safe_output.h"
 #include "cli/server/log.h"
 #include "cli/server/server.h"
 #include "cli/shell/shell.h"
@@ -60,7 +61,10 @@ class DevScreen {
     }
     if (IsShown(emphasis, is_brief_)) {
       const std::string style = std::string(NodeColour(node)).append(EmphasisEscape(emphasis));
-      Print(coloured_ ? style + labelled + std::string(kNoColour) + "\n" : labelled + "\n");
+      editor_.PrintAbovePrompt([&] {
+        coloured_ ? PrintStyled(style, labelled) : void(std::cout << labelled);
+        std::cout << '\n' << std::flush;
+      });
     }
   }
   [[nodiscard]] bool is_brief() const { return is_brief_; }

@@ -52,10 +52,15 @@ std::string OptionText(const CLI::Option& option) {
 }
 
 OptionDoc::Kind KindOfValue(const std::string& value) {
-  return value == "FILE"   ? OptionDoc::Kind::kFile
-         : value == "DIR"  ? OptionDoc::Kind::kDirectory
-         : value == "TIME" ? OptionDoc::Kind::kTime
-                           : OptionDoc::Kind::kOther;
+  using Kind = OptionDoc::Kind;
+  if (IsAmong(value, {"N", "N[,N...]", "SLOT", "REVISION", "SIZE", "PORT", "PID"})) {
+    return Kind::kNumber;
+  }
+  return value == "FILE"                                       ? Kind::kFile
+         : value == "DIR"                                      ? Kind::kDirectory
+         : value == "TIME"                                     ? Kind::kTime
+         : IsAmong(value, {"LIST", "NODES", "HOSTS", "KINDS"}) ? Kind::kList
+                                                               : Kind::kOther;
 }
 
 CommandDoc DescribeCommand(const CLI::App& app, const std::string& full_name) {
@@ -177,6 +182,18 @@ std::string CommandDoc::FirstExample() const {
   return !examples.empty()     ? examples.front()
          : subcommands.empty() ? ""
                                : subcommands.front().FirstExample();
+}
+
+const CLI::App* FindCommand(const CLI::App& parent, const std::string& word) {
+  const std::vector<const CLI::App*> found =
+      parent.get_subcommands([&word](const CLI::App* each) { return each->check_name(word); });
+  return found.empty() ? nullptr : found.front();
+}
+
+bool AnyCommand(const CLI::App& app, const std::function<bool(const CLI::App&)>& matches) {
+  return matches(app) ||
+         !app.get_subcommands([&](const CLI::App* inner) { return AnyCommand(*inner, matches); })
+              .empty();
 }
 
 OptionDoc DescribeOption(const CLI::Option& option) {

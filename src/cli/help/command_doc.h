@@ -3,6 +3,7 @@
 // definitions. It is the one source of the help, man pages, shell completion and usage errors.
 
 #include <CLI/CLI.hpp>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,7 +12,7 @@ namespace cairn::cli {
 
 /// An option or a positional argument.
 struct OptionDoc {
-  enum class Kind { kOther, kFile, kDirectory, kTime };
+  enum class Kind { kOther, kFile, kDirectory, kTime, kNumber, kList };
 
   std::vector<std::string> names;  ///< Such as "-o" and "--out"; empty for an argument.
   std::string value;               ///< Such as "FILE" or "text|json"; empty for a flag.
@@ -50,6 +51,13 @@ struct CommandDoc {
   /// Returns the first example of this command, else of its first subcommand, else "".
   [[nodiscard]] std::string FirstExample() const;
 };
+
+/// Returns the subcommand with this name or alias, or null.
+[[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
+
+/// Returns true if `matches` holds for `app` or for any command below it.
+[[nodiscard]] bool AnyCommand(const CLI::App& app,
+                              const std::function<bool(const CLI::App&)>& matches);
 
 [[nodiscard]] OptionDoc DescribeOption(const CLI::Option& option);
 /// Returns the root with all commands, ordered by group. The root lists the common options.

@@ -70,7 +70,6 @@ void AddHelp(CLI::App* app, int* exit_code, const Streams& streams) {
       app->add_subcommand("help", "List the commands, or show the options of a command");
   CLI::Option* commands = help->add_option("NAME", args->commands, "the command to explain");
   CLI::Option* man = help->add_option("--man", args->man, "write the man pages into DIR")
-                         ->check(NotEmpty("name a directory"))
                          ->type_name("DIR")
                          ->excludes(commands);
   help->add_option("--completion", args->shell, "print the completion script for this shell")

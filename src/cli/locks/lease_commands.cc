@@ -266,10 +266,10 @@ void AddElectCommand(CLI::App* app, const std::shared_ptr<Context>& context) {
                          : RunCandidate(*args, &client, c.streams, c.global->json);
       });
   AddBytes(elect, "NAME", &args->name, "the election; one candidate leads at a time");
-  CLI::Option* value = elect
-                           ->add_option("VALUE", args->value,
-                                        "the value that observers see while this candidate leads")
-                           ->type_name("");
+  CLI::Option* value =
+      AllowEmpty(elect->add_option("VALUE", args->value,
+                                   "the value that observers see while this candidate leads"))
+          ->type_name("");
   elect
       ->add_flag("--observe", *observes,
                  "do not campaign: print the leader, now and after each change")
@@ -285,7 +285,8 @@ CLI::Option* AddCommandArgument(CLI::App* subcommand, std::vector<std::string>* 
     return true;
   };
   // With extra arguments allowed, CLI11 would split "[1,2]". So expect very many arguments instead.
-  return subcommand->add_option("COMMAND", store, "the command and its arguments, after --")
+  return AllowEmpty(
+             subcommand->add_option("COMMAND", store, "the command and its arguments, after --"))
       ->expected(CLI::detail::expected_max_vector_size, -1)
       ->allow_extra_args(false)
       ->take_all()

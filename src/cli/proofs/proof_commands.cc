@@ -29,8 +29,6 @@
 namespace cairn::cli {
 namespace {
 
-constexpr int kExitIncompleteProof = 8;
-
 /// Parses SLOT or SLOT:INDEX.
 Result<api::ReceiptCall> ParseChainPosition(const std::string& what) {
   api::ReceiptCall call;
@@ -71,7 +69,7 @@ Status CheckHistoryIsCurrent(const client::HeadStore::CheckedProof& checked) {
 }
 
 void PrintProofNotices(const Invocation& command, const client::HeadStore::CheckedProof& checked) {
-  if (!checked.notices.empty()) {
+  if (!checked.notices.empty() && !checked.is_incomplete) {
     *command.streams.err << checked.notices << "\n";
   }
   if (checked.first_use && !command.json) {
@@ -94,13 +92,12 @@ int WriteProof(const Invocation& command, const std::string& op,
     return Reject(command, op, written);
   }
   const std::string& key = checked->verified.head.head.origin;
+  std::optional<text::Json> json;
   if (command.json) {
-    text::Json json{{"op", op}, {"ok", !checked->is_incomplete}, {"cluster_key", key}};
-    json[file.empty() ? "proof" : "file"] = file.empty() ? bytes : file;
-    if (checked->is_incomplete) {
-      json.update({{"error", CodeName(Code::kOther)}, {"message", checked->notices}});
-    }
-    *command.streams.out << text::Dump(json) << "\n";
+    json = {{"op", op},
+            {"ok", true},
+            {"cluster_key", key},
+            {file.empty() ? "proof" : "file", file.empty() ? bytes : file}};
   } else if (file.empty()) {
     *command.streams.out << bytes;
   } else {
@@ -108,8 +105,7 @@ int WriteProof(const Invocation& command, const std::string& op,
                          << "; to verify it, you need the cluster key " << key << "\n";
   }
   PrintProofNotices(command, checked.value());
-  const int code = FinishOutput(command.streams, Code::kOk);
-  return code == 0 && checked->is_incomplete ? kExitIncompleteProof : code;
+  return FinishJob(command.streams, op, checked->is_incomplete ? checked->notices : "", json);
 }
 
 /// Returns kUsage if WriteProof would be unable to create the file.
@@ -346,7 +342,6 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->add_option("WHAT", args->receipt_target, "SLOT, SLOT:INDEX, or `refresh` for a newer head")
       ->type_name("");
   receipt->add_option("FILE,-o,--out", args->file, "the file to create (default: standard output)")
-      ->check(NotEmpty("name the file for the receipt"))
       ->type_name("FILE");
   CLI::Option* of =
       receipt->add_option("--of", args->key, "prove the last write of KEY")->type_name("KEY");
@@ -374,7 +369,6 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
   CLI::App* head = AddCommand(app, context, "head", "Print a signed head of the cluster's history",
                               args, HandleHead);
   head->add_option("-o,--out", args->file, "the file to create (default: standard output)")
-      ->check(NotEmpty("name the file for the head"))
       ->type_name("FILE");
   head->add_option("--at-least", args->from, "the head must cover this slot")->type_name("SLOT");
   head->add_option("--since", args->since_size,

@@ -11,6 +11,7 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/redact_path.h"
+#include "base/system/setting.h"
 #include "base/text/input_error.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
@@ -95,10 +96,6 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args) {
       ->add_option("--cluster-key", args->cluster_key,
                    "the cluster's key, as `cairn key` prints it (default: $CAIRN_CLUSTER_KEY, "
                    "else the one in the cluster file)")
-      ->check([](const std::string& key) {
-        return key.empty() ? "the value is empty; give the line that `cairn key` prints" : "";
-      })
-      ->envname("CAIRN_CLUSTER_KEY")
       ->type_name("KEY");
   command
       ->add_option("--accept-recovery", args->recoveries,
@@ -108,14 +105,11 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args) {
 }
 
 Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args, bool is_offline) {
-  const std::string key = TrimArgument(args.cluster_key);
-  if (const char* const variable = std::getenv("CAIRN_CLUSTER_KEY");
-      key.empty() && variable != nullptr && *variable == '\0') {
-    return Status::Usage(
-        "CAIRN_CLUSTER_KEY is empty; set it to the line that `cairn key` prints, or unset it");
-  }
+  const Result<std::string> given = system::ReadSetting(args.cluster_key, "CAIRN_CLUSTER_KEY");
+  CAIRN_RETURN_IF_ERROR(given.status());
+  const std::string key = TrimArgument(given.value());
   if (!key.empty() && !chain::IsOrigin(key)) {
-    return Status::Usage(text::QuoteUnlessSecret(args.cluster_key, 80) +
+    return Status::Usage(text::QuoteUnlessSecret(given.value(), 80) +
                          " is not a cluster key: use the line that `cairn key` prints");
   }
   chain::TrustAnchors trusted{key, {}};

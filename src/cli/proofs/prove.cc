@@ -476,12 +476,10 @@ void AddDemandOptions(CLI::App* command, ProveArgs* args) {
       ->add_option("--at", args->demands.at,
                    "the proof must be for this revision; without it, --absent and --append-only "
                    "imply --newest")
-      ->check(NotNegative())
       ->type_name("REVISION");
-  command
-      ->add_option_function<std::string>(
-          "--prefix", [args](const std::string& prefix) { args->demands.prefix = prefix; },
-          "the proof, with its parts, must cover all keys with this prefix")
+  AllowEmpty(command->add_option_function<std::string>(
+                 "--prefix", [args](const std::string& prefix) { args->demands.prefix = prefix; },
+                 "the proof, with its parts, must cover all keys with this prefix"))
       ->type_name("PREFIX");
   command
       ->add_option("--absent", args->demands.absent, "the proof must show that this key is absent")
@@ -489,10 +487,6 @@ void AddDemandOptions(CLI::App* command, ProveArgs* args) {
       ->allow_extra_args(false);
   command->add_flag("--append-only", args->demands.append_only,
                     "the proof must show that no key was ever overwritten or deleted");
-  // An unset variable in a script must not switch a check off.
-  for (const char* name : {"--value", "--slot", "--head", "--absent", "--at"}) {
-    command->get_option(name)->check(NotEmpty("give a value, or omit the option"));
-  }
 }
 
 }  // namespace

@@ -1,9 +1,8 @@
 #include "cli/render/entry_text.h"
 
-#include <algorithm>
-
 #include "api/json/entry_json.h"
 #include "base/common/limits.h"
+#include "base/text/controls.h"
 #include "base/text/text.h"
 
 namespace cairn::cli {
@@ -14,14 +13,8 @@ std::string EntryText(const api::Entry& entry, bool with_value) {
 }
 
 std::string QuoteIfTerminal(bool to_terminal, const std::string& value) {
-  const auto is_control = [](char c) {
-    const auto octet = static_cast<unsigned char>(c);
-    return (octet < 0x20 && c != '\n' && c != '\t') || octet == 0x7f;
-  };
-  // The control characters U+0080 to U+009F start with the byte 0xc2 in UTF-8.
-  const bool harmless = std::ranges::none_of(value, is_control) && text::IsUtf8(value) &&
-                        value.find('\xc2') == std::string::npos;
-  return to_terminal && !harmless ? text::Quote(value, value.size()) : value;
+  return to_terminal && text::EscapeControls(value) != value ? text::Quote(value, value.size())
+                                                             : value;
 }
 
 std::string VersionText(const api::Entry& version, const std::string& author) {

@@ -23,6 +23,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/controls.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/render/colours.h"
@@ -166,11 +167,11 @@ class ServerLogSink : public StandardError {
  private:
   void Write(const spdlog::details::log_msg& message, Emphasis emphasis) {
     spdlog::details::log_msg shown = message;
-    const std::string_view text(message.payload.data(), message.payload.size());
-    std::string styled(emphasizes_ ? EmphasisEscape(emphasis) : "");
-    if (!styled.empty()) {
-      shown.payload = styled.append(text).append(kNoColour);
-    }
+    const std::string style(emphasizes_ ? EmphasisEscape(emphasis) : "");
+    const std::string styled =
+        style + text::EscapeControls({message.payload.data(), message.payload.size()}) +
+        std::string(style.empty() ? "" : kNoColour);
+    shown.payload = styled;
     const auto write = [&] { StandardError::log(shown); };
     if (terminal::LineEditor* editor = log_editor.load()) {
       editor->PrintAbovePrompt(write);
