@@ -109,12 +109,10 @@ class KindsOfFiles(_InTheFolder):
                     self.assertEqual(done.code, code, done)
 
     def test_a_command_is_taken_as_a_path_only_if_that_exists(self):
-        for word in ("list", "verfy"):
-            done = self.cairn("backup", word)
-            self.assertEqual((done.code, (self.folder / word).exists()), (2, False), done)
-        for word in ("./list", "list", "monday", "backup"):
-            done = self.cairn("backup", word)
-            self.assertEqual((done.code, (self.folder / word).exists()), (0, True), done)
+        for code, words in ((2, ("list", "verfy")), (0, ("./list", "list", "monday", "backup"))):
+            for word in words:
+                self.cairn("backup", word, code=code)
+                self.assertEqual((self.folder / word).exists(), code == 0, word)
 
 
 class WrittenEntries(_InTheFolder):
