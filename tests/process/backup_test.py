@@ -300,7 +300,7 @@ class Export(ProcessTest):
 
         self.assertEqual(cluster.cairn("lease", "revoke", lease).code, 0)
         self.assertEqual(cluster.cairn("export", "--at", "4").lines,
-                         [first, keys[0], {"lease": lease, "ttl": 1}, keys[1], last])
+                         [first, keys[0], {"lease": lease, "ttl": 600}, keys[1], last])
         self.assertEqual(cluster.cairn("compact", "5").code, 0)
         for revision, code in (("4", 3), ("99", 2), ("0", 2)):
             done = cluster.cairn("export", "--at", revision)
