@@ -38,7 +38,7 @@ void ReadCommandLine(const text::Line& line, cli::ExportReader* exports) {
   if (Result<text::Json> parsed = text::ParseJson(line.text, &wrong_at); parsed.ok()) {
     text::Json document = std::move(parsed).value();
     CAIRN_CHECK(document == text::Json::parse(line.text), "our builder agrees with the library's");
-    if (cli::ExportReader::IsKeyMap(document) && !exports->KeyMapToList(&document).ok()) {
+    if (cli::ExportReader::IsKeyMap(document) && !cli::ExportReader::KeyMapToList(&document).ok()) {
       return;
     }
     if (!exports->Unwrap(&document).ok()) {

@@ -1,5 +1,6 @@
 """`cairn batch` reads the JSON of etcdctl, Consul and `cairn get`, and never guesses."""
 
+import itertools
 import json
 import subprocess
 
@@ -109,6 +110,23 @@ class BatchFormats(ProcessTest):
         self.check(lines([{"key": "a", "value": "ZGV2"}, {"key": "b", "value": "QUFB\nQUFB"}]),
                    **AMBIGUOUS)
 
+    def test_base64_without_padding_does_not_pass_for_text(self):
+        for value, extra in itertools.product(("New York", "true"), ({}, REVISIONS)):
+            entries = [{"key": "a", "value": b64(value).rstrip("=")}, {"key": "b", "value": "ZGV2"}]
+            self.check(lines(entry | extra for entry in entries), **AMBIGUOUS)
+
+    def test_a_decoded_key_does_not_make_the_values_text(self):
+        # The first key is also valid base64.
+        keys = {"app/mode": "true", "app/home-town": "New York"}
+        entries = [{"key": key, **REVISIONS, "value": b64(value)} for key, value in keys.items()]
+        for step, values in itertools.product((1, -1), (None, "base64", "etcd")):
+            self.check(lines(entries[::step]), {}, 2, "jq -c '.key |= @base64'", values)
+        for first in ({"key": "app/none", **REVISIONS}, entries[0] | {"lease": 0}):
+            self.check(lines([first, *entries]), {}, 2, "line 3: the key is not base64")
+        self.check(lines(entry | {"key": b64(entry["key"])} for entry in entries), keys,
+                   values="etcd")
+        self.check(lines(entry | {"value": keys[entry["key"]]} for entry in entries), keys)
+
     def test_the_wait_for_a_value_that_is_not_base64_is_bounded(self):
         large = [{"key": f"k{i}", "value": "A" * 2**20} for i in range(65)]
         self.check(lines([*large, {"key": "a", "value": "x"}]), **AMBIGUOUS)
@@ -121,7 +139,7 @@ class BatchFormats(ProcessTest):
         binary = "3q2+78r+8A3erb7v"
         self.check(lines([[*CONSUL, {"key": "x", "value": binary}]]),
                    KEYS | {"x": {"base64": binary}})
-        self.check(lines([[*CONSUL, {"key": "x", "value": "New York"}]]), KEYS, 2, "not base64")
+        self.check(lines([[*CONSUL, {"key": "x", "value": "New York"}]]), {}, 2, "not base64")
         self.check(lines([CONSUL, {"key": "x", "value": "true"}]), **AMBIGUOUS)
 
     def test_a_folder_of_consul_gets_an_empty_value(self):
@@ -182,8 +200,6 @@ class BatchFormats(ProcessTest):
         self.check(lines(KVS), **AMBIGUOUS)
         for values in ("etcd", "base64"):
             self.check(lines(map(reverse, KVS)), KEYS, values=values)
-        self.check(lines([{"key": "app/color", "value": "Rome", **REVISIONS}]),
-                   {"app/color": "Rome"})
         self.check(lines([{"key": "a", "value": "x"}, KVS[0]]), **AMBIGUOUS)
 
     def test_keys_without_values_are_stored_only_if_a_value_follows(self):

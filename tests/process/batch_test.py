@@ -32,7 +32,8 @@ class Batch(ProcessTest):
     def test_lines_are_operations_or_transactions_in_text_or_json(self):
         done = self.batch(
             'put a "1 2"\n\nget a\n{"put": "then", "value": "x"}\nget t --prefix\n'
-            '{"compare": [{"key": "a", "value": "3"}], "then": [{"del": "a"}]}\ndel nothing\nget a'
+            '{"compare": [{"key": "a", "value": "1 2"}], "then": [{"del": "b"}]}\n'
+            'del nothing\nget a'
         )
         self.assertEqual(done.text, '"a" = "1 2"\n"then" = "x"\n"a" = "1 2"\n')
         self.assertIn("7 lines executed", done.err)

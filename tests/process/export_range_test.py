@@ -3,6 +3,10 @@
 from harness.case import ProcessTest, SharedClusterTest
 
 
+def ttls_of(export):
+    return [line["ttl"] for line in export.lines if "ttl" in line]
+
+
 class ExportRange(SharedClusterTest):
     size = 1
 
@@ -68,6 +72,47 @@ class ExportRange(SharedClusterTest):
         self.assertEqual(self.cluster.get("picked"), b"old")
 
 
+class ExportOfEndedLeases(ProcessTest):
+    def setUp(self):
+        self.cluster = self.make_cluster(1).form()
+
+    def load(self, export):
+        """Returns the results of batch and import."""
+        return [self.cluster.cairn(*words, stdin=export)
+                for words in (["batch"], ["import", "-", "--out", self.cluster.directory / "out"])]
+
+    def end_leases(self):
+        """Returns the arguments that export the last revision at which the leases existed."""
+        revision = self.cluster.put("a", "plain")["revision"]
+        for lease in self.cluster.cairn("lease", "list", "--json").lines:
+            self.assertEqual(self.cluster.cairn("lease", "revoke", lease["id"]).code, 0)
+        self.assertEqual(self.cluster.cairn("del", "a").code, 0)
+        return "export", "--at", str(revision)
+
+    def test_a_key_gets_the_granted_ttl(self):
+        self.cluster.put("old", "v", "--ttl", "3600")
+        # Each line gets a block, so the first grant is beyond the first page of the search.
+        self.assertEqual(self.cluster.cairn("batch", stdin=b"put filler v\n" * 300).code, 0)
+        self.cluster.put("new", "v", "--ttl", "7200")
+        export = self.cluster.cairn(*self.end_leases())
+        self.assertEqual((export.code, ttls_of(export)), (0, [7200, 3600]))
+        self.assertEqual([done.code for done in self.load(export.out)], [0, 0])
+        self.assertEqual(ttls_of(self.cluster.cairn("export", "new", "--from-key")), [7200, 3600])
+
+    def test_a_pruned_grant_fails_the_export_and_its_load(self):
+        self.cluster.put("old", "v", "--ttl", "3600")
+        self.assertEqual(self.cluster.cairn("prune", "--yes").code, 0)
+        self.cluster.put("new", "v", "--ttl", "7200")
+        export = self.cluster.cairn(*self.end_leases())
+        self.assertEqual((export.code, ttls_of(export)), (8, [7200, None]))
+        self.assertIn('"ttl":null', export.err)
+        for done in self.load(export.out):
+            self.assertEqual((done.code, '"ttl"' in done.err), (2, True), done)
+        self.assertIsNone(self.cluster.get("a"))
+        repaired = export.out.replace(b'"ttl":null', b'"ttl":600')
+        self.assertEqual([done.code for done in self.load(repaired)], [0, 0])
+
+
 class ExportRangeWithKeys(ProcessTest):
     def test_a_client_with_a_prefix_puts_its_own_keys_back(self):
         cluster = self.make_cluster(1)
@@ -83,3 +128,7 @@ class ExportRangeWithKeys(ProcessTest):
         self.assertEqual(cluster.cairn("batch", "--key", key, stdin=export.out).code, 0)
         self.assertEqual(cluster.get("app/session"), b"anna")
         self.assertEqual(cluster.cairn("export", "ap", "--prefix", "--key", key).code, 7)
+        self.assertEqual(cluster.cairn("lease", "revoke", export.lines[1]["lease"]).code, 0)
+        export = cluster.cairn("export", "app/", "--prefix", "--key", key,
+                               "--at", str(export.lines[0]["revision"]))
+        self.assertEqual((export.code, ttls_of(export)), (0, [3600]), export)

@@ -11,6 +11,7 @@
 
 #include "api/json/transaction_json.h"
 #include "api/transaction_format.h"
+#include "base/common/limits.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/text/input_error.h"
@@ -22,7 +23,6 @@
 #include "cli/data/transaction_handlers.h"
 #include "cli/data/transaction_input.h"
 #include "cli/offline/import_lines.h"
-#include "cli/render/entry_text.h"
 #include "cli/render/transaction_text.h"
 
 namespace cairn::cli {
@@ -47,7 +47,6 @@ constexpr char kUnknownLease[] =
 struct BatchLineInfo {
   std::size_t number = 0;
   std::size_t element = 0;
-  bool is_delete = false;        // Deletes one key, without a transaction.
   api::LeaseId entry_lease = 0;  // The lease id in the input; 0 if the line is not an entry.
 };
 
@@ -55,7 +54,8 @@ struct BatchLine {
   client::Operation operation;
   std::vector<std::string> keys;
   bool runs_alone = false;   // The line has a range.
-  bool flush_after = false;  // An empty line follows.
+  bool has_delete = false;   // Either branch has a delete.
+  bool flush_after = false;  // The line has a condition, or an empty line follows.
   BatchLineInfo info = {};
 };
 
@@ -153,8 +153,10 @@ void CollectKeys(const api::Transaction& transaction, BatchLine* line) {
 
 BatchLine MakeBatchLine(const api::Transaction& transaction) {
   BatchLine line{ToClientOperation(transaction), {}};
-  line.info.is_delete = line.operation.write != Op::kTxn &&
-                        std::holds_alternative<api::TxnDelete>(transaction.then.front());
+  line.has_delete = api::AnyOperation(transaction, [](const api::TxnOperation& operation) {
+    return std::holds_alternative<api::TxnDelete>(operation);
+  });
+  line.flush_after = !transaction.compares.empty();
   CollectKeys(transaction, &line);
   return line;
 }
@@ -182,7 +184,7 @@ class BatchRunner {
     }
     if (key_map_) {
       const text::Line line{"{", document_line_};
-      const Status listed = export_.KeyMapToList(&*key_map_);
+      const Status listed = ExportReader::KeyMapToList(&*key_map_);
       CAIRN_RETURN_IF_ERROR(listed.ok() ? HandleParsedJson(line, *std::move(key_map_))
                                         : StopAtError(ErrorAt(line, listed)));
     }
@@ -202,9 +204,6 @@ class BatchRunner {
   void PrintSummary(const Status& status) const {
     if (progress_) {
       *streams_.err << "\r\x1b[K";
-    }
-    for (const std::string& warning : export_.warnings()) {
-      *streams_.err << "cairn batch: warning: " << warning << "\n";
     }
     const Micros elapsed = std::max<Micros>(system::MonotonicNow() - start_time_, 1);
     if (json_) {
@@ -227,9 +226,6 @@ class BatchRunner {
                   << text::SecondsText(elapsed)
                   << (deleted_ > 0 ? ", " + text::Plural(deleted_, "key") + " deleted" : "")
                   << (not_found_ > 0 ? ", " + text::CountText(not_found_) + " without a key" : "")
-                  << (condition_failed_ > 0
-                          ? ", " + text::CountText(condition_failed_) + " whose condition failed"
-                          : "")
                   << (key_exists_ > 0
                           ? ", " + text::CountText(key_exists_) + " refused for an existing key"
                           : "")
@@ -394,7 +390,7 @@ class BatchRunner {
       std::get<api::TxnPut>(transaction.then[0]).lease = grant->id;
     }
     BatchLine line = MakeBatchLine(transaction);
-    line.info = {input.number, element_, line.info.is_delete, lease};
+    line.info = {input.number, element_, lease};
     held_bytes_ += sizeof line + line.operation.key.size() + line.operation.value.size();
     first_rejected_ = export_.rejection() == nullptr
                           ? std::nullopt
@@ -406,13 +402,29 @@ class BatchRunner {
     return has_started_ || held_bytes_ > kMaxHeldLineBytes ? ReleaseHeld() : Status::Ok();
   }
 
+  [[nodiscard]] bool HasQueuedDeletes() const {
+    return operations_.size() > 1 && operations_.back().write == Op::kDel;
+  }
+
   Status Enqueue(BatchLine line) {
     const bool conflicts =
         line.runs_alone || std::ranges::any_of(line.keys, [this](const std::string& key) {
           return keys_.contains(key);
         });
-    if (conflicts || operations_.size() == kMaxLinesPerFlush || bytes_ >= kMaxBytesPerFlush) {
+    // Consecutive deletes of single keys share one write, and no other line joins them.
+    const bool follows_delete = !operations_.empty() && operations_.back().write == Op::kDel;
+    const bool waits = follows_delete && line.operation.write == Op::kDel
+                           ? operations_.size() == kMaxTxnOperations
+                           : conflicts || line.has_delete || HasQueuedDeletes();
+    if (waits || operations_.size() == kMaxLinesPerFlush || bytes_ >= kMaxBytesPerFlush) {
       CAIRN_RETURN_IF_ERROR(Flush());
+    }
+    // The batch continues past an existing key or lost output, but then deletes nothing.
+    if (line.has_delete && (key_exists_ > 0 || !streams_.out->flush())) {
+      return text::AppendClause(
+          key_exists_ > 0 ? key_exists_error_ : Status::Other("the output is incomplete"),
+          "the batch ended before the delete in " +
+              BatchPosition(line.info.number, line.info.element));
     }
     infos_.push_back(line.info);
     bytes_ += line.operation.key.size() + line.operation.value.size();
@@ -428,7 +440,7 @@ class BatchRunner {
     std::vector<client::Operation> grants;
     std::vector<client::Operation> puts;
     std::vector<std::size_t> indexes;  // The position of each put in `results`.
-    for (std::size_t i = 0; i < infos.size(); ++i) {
+    for (std::size_t i = 0; i < results->size(); ++i) {
       api::LeaseGrant* const grant = export_.FindLease(infos[i].entry_lease);
       if (grant == nullptr || (*results)[i].code != Code::kNoLease) {
         continue;
@@ -461,9 +473,10 @@ class BatchRunner {
 
   /// Executes the queued lines.
   Status Flush() {
+    std::vector<client::OperationResult> results =
+        HasQueuedDeletes() ? DeleteInOrder(client_, operations_) : client_->Run(operations_);
     const std::vector<client::Operation> operations = std::exchange(operations_, {});
     const std::vector<BatchLineInfo> infos = std::exchange(infos_, {});
-    std::vector<client::OperationResult> results = client_->Run(operations);
     keys_.clear();
     bytes_ = 0;
     // The lines ran concurrently, so the lines after a failed line are counted too.
@@ -491,7 +504,7 @@ class BatchRunner {
         continue;
       }
       ++executed_;
-      deleted_ += infos[i].is_delete && result.ok() ? 1 : 0;
+      deleted_ += operations[i].write == Op::kDel && result.ok() ? 1 : 0;
       not_found_ += result.code == Code::kNotFound ? 1 : 0;
       condition_failed_ += result.code == Code::kConditionFailed ? 1 : 0;
       if (operations[i].write == Op::kTxn) {
@@ -499,9 +512,12 @@ class BatchRunner {
         if (failure.ok() && !outcome.missing.ok()) {
           failure = Status::Other(position() + " was executed, but " + outcome.missing.message());
           failed_after_write_ = outcome.wrote;
+        } else if (failure.ok() && result.code == Code::kConditionFailed) {
+          failure = {result.code,
+                     position() + ": the condition does not hold; no later line was executed"};
         }
       } else if (!operations[i].write && result.ok()) {
-        Print({.key = operations[i].key, .value = result.value});
+        Print(api::TxnGet{}, {.entries = {{.key = operations[i].key, .value = result.value}}});
       }
     }
     if (const Micros now = system::MonotonicNow();
@@ -516,32 +532,16 @@ class BatchRunner {
   TxnOutcome PrintTransaction(const client::Operation& operation,
                               const client::OperationResult& result) {
     const api::Transaction transaction = api::DecodeTransaction(operation.value).value();
-    TxnOutcome outcome = CompleteOutcome(client_, transaction, result);
-    VisitParts(transaction, outcome.returned, [this](const auto& txn_operation, const auto& part) {
+    TxnOutcome outcome = DecodeOutcome(transaction, result);
+    VisitParts(transaction, outcome.returned, [&](const auto& txn_operation, const auto& part) {
       deleted_ += std::holds_alternative<api::TxnDelete>(txn_operation) ? part.count : 0;
-      Print(txn_operation, part);
+      StreamPart(client_, txn_operation, part, &outcome,
+                 [&](const api::TxnPart& chunk) { Print(txn_operation, chunk); });
     });
     return outcome;
   }
   void Print(const api::TxnOperation& operation, const api::TxnPart& part) const {
-    const auto* const get = std::get_if<api::TxnGet>(&operation);
-    if (!json_) {
-      *streams_.out << PartText(operation, part);
-    } else if (get != nullptr && get->count_only) {
-      *streams_.out << text::Dump({{"count", part.count}, {"more", part.more}}) << "\n";
-    } else if (get != nullptr && get->keys_only) {
-      for (const api::Entry& entry : part.entries) {
-        *streams_.out << text::Dump({{"key", text::BytesToJson(entry.key)}}) << "\n";
-      }
-    } else {
-      std::ranges::for_each(part.entries, [this](const api::Entry& entry) { Print(entry); });
-    }
-  }
-  void Print(const api::Entry& entry) const {
-    *streams_.out << (json_ ? text::Dump({{"key", text::BytesToJson(entry.key)},
-                                          {"value", text::BytesToJson(entry.value)}}) +
-                                  "\n"
-                            : EntryText(entry, true));
+    *streams_.out << (json_ ? PartJsonLines(operation, part) : PartText(operation, part));
   }
 
   client::Client* client_;

@@ -13,9 +13,19 @@
 namespace cairn::cli {
 namespace {
 
-constexpr char kAmbiguousEntries[] =
+constexpr char kAmbiguousPairs[] =
     "the entries may be text or base64; pass --values text, --values base64 for encoded values as "
     "in Consul, or --values etcd for encoded keys and values";
+constexpr char kAmbiguousRevisions[] =
+    "the values may be text or base64; pass --values text, or --values etcd for encoded keys and "
+    "values. If only the values are encoded, first encode the keys with jq -c '.key |= @base64'";
+constexpr char kKeyNotBase64[] =
+    "the key is not base64, as etcd's keys are; encode the keys with jq -c '.key |= @base64', or "
+    "pass --values text if keys and values are text";
+constexpr char kValueNotBase64[] =
+    "the value is not base64 with padding; encode it, or pass --values text if all are text";
+constexpr char kUnknownTtl[] =
+    R"(the export lacks the TTL of a lease; replace "ttl":null by a number of seconds)";
 // etcd omits an empty value, and with --keys-only it omits all values.
 constexpr char kNoEtcdValues[] =
     R"(etcd's keys have no values, as with --keys-only; to store empty values, add "value":"")";
@@ -36,10 +46,11 @@ bool IsBase64(const text::Json& field) {
   return field.is_string() && text::FromBase64(field.get_ref<const std::string&>());
 }
 
-/// Other decoders skip newlines, so a wrapped value does not prove that the input is text.
+/// Other encoders wrap lines or omit the padding, so neither proves that the input is text.
 bool MayBeBase64(const text::Json& field) {
   std::string joined = field.is_string() ? field.get<std::string>() : "";
   std::erase_if(joined, [](char c) { return c == '\r' || c == '\n'; });
+  joined.resize((joined.size() + 3) / 4 * 4, '=');
   return field.is_string() && text::FromBase64(joined);
 }
 
@@ -101,7 +112,6 @@ Status ExportReader::KeyMapToList(text::Json* json) {
     }
     list.push_back({{"key", key}, {"value", std::move(value)}});
   }
-  warnings_.insert("the fields of the JSON object were read as keys and values");
   *json = std::move(list);
   return Status::Ok();
 }
@@ -153,8 +163,7 @@ ValueEncoding ExportReader::DetectEncoding(const text::Json& entry) {
     if (has_revisions && value.is_null()) {
       inferred.encoding = ValueEncoding::kEtcd;  // An export never omits a value.
     } else {
-      inferred.is_ambiguous =
-          (value.is_null() || MayBeBase64(value)) && (!has_revisions || IsBase64(entry.at("key")));
+      inferred.is_ambiguous = value.is_null() || MayBeBase64(value);
       inferred.encoding = inferred.is_ambiguous ? ValueEncoding::kUnknown : ValueEncoding::kText;
     }
   }
@@ -162,10 +171,14 @@ ValueEncoding ExportReader::DetectEncoding(const text::Json& entry) {
 }
 
 const char* ExportReader::rejection() const {
-  return pairs_.is_ambiguous || revisions_.is_ambiguous ? kAmbiguousEntries
-         : has_etcd_keys_ && !has_etcd_values_          ? kNoEtcdValues
-         : has_consul_flags_                            ? kConsulFlags
-                                                        : nullptr;
+  return pairs_.is_ambiguous                   ? kAmbiguousPairs
+         : revisions_.is_ambiguous             ? kAmbiguousRevisions
+         : has_etcd_keys_ && !has_etcd_values_ ? kNoEtcdValues
+                                               : final_rejection_;
+}
+
+void ExportReader::RejectIf(bool is_wrong, const char* reason) {
+  final_rejection_ = is_wrong && final_rejection_ == nullptr ? reason : final_rejection_;
 }
 
 Status ExportReader::DropConsulFields(text::Json* entry) {
@@ -178,7 +191,7 @@ Status ExportReader::DropConsulFields(text::Json* entry) {
     entry->erase(name);
   }
   const text::Json& flags = JsonField(*entry, "flags");
-  has_consul_flags_ = has_consul_flags_ || (!flags.is_null() && flags != 0);
+  RejectIf(!flags.is_null() && flags != 0, kConsulFlags);
   entry->erase("flags");
   return Status::Ok();
 }
@@ -205,18 +218,16 @@ Status ExportReader::RewriteAsPut(text::Json* entry) {
     text::Json lease = LeaseFromEtcd(JsonField(*entry, "lease"));
     (*entry)["lease"] = std::move(lease);
   }
-  for (const auto& [name, is_encoded] :
-       {std::pair("key", encoding == ValueEncoding::kEtcd),
-        std::pair("value",
-                  encoding == ValueEncoding::kEtcd || encoding == ValueEncoding::kBase64)}) {
-    if (is_encoded && JsonField(*entry, name).is_string()) {
-      if (!IsBase64(entry->at(name))) {
-        return Status::Usage(std::string("the ") + name +
-                             " is not base64; encode it, or pass --values text if all are text");
-      }
+  // An entry that can't be decoded shows that the entries before it may have been misread too.
+  const auto decode = [this, entry](const char* name, bool is_encoded, const char* error) {
+    if (is_encoded && IsBase64(JsonField(*entry, name))) {
       entry->at(name) = {{"base64", std::move(entry->at(name))}};
     }
-  }
+    RejectIf(is_encoded && JsonField(*entry, name).is_string(), error);
+  };
+  decode("key", encoding == ValueEncoding::kEtcd, kKeyNotBase64);
+  decode("value", encoding == ValueEncoding::kEtcd || encoding == ValueEncoding::kBase64,
+         kValueNotBase64);
   DropRevisions(entry);
   if (JsonField(*entry, "lease").is_null()) {
     entry->erase("lease");
@@ -248,6 +259,10 @@ Status ExportReader::HandleExportMetadata(const text::Json& line) {
   }
   const auto id = json::ParseLeaseId(text::BytesFromJson(line.at("lease")).value_or(""));
   const text::Json& ttl = line.at("ttl");
+  if (ttl.is_null()) {
+    RejectIf(true, kUnknownTtl);
+    return Status::Ok();
+  }
   if (!id || !ttl.is_number_unsigned() || ttl < api::kMinLeaseSeconds ||
       ttl > api::kMaxLeaseSeconds) {
     return Status::Usage(R"(a lease needs its 16 digits, and a "ttl" from 1 second to 1 year)");

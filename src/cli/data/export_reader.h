@@ -3,11 +3,10 @@
 // and `consul kv export`, or a JSON object of keys and values. Each entry becomes a put.
 //
 // A format is recognized by a field that only it has, or by --values. Other entries are text if one
-// of them is invalid as base64. Until then they are ambiguous and must not be stored.
+// of their values can't be base64. Until then they are ambiguous and must not be stored.
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 
 #include "api/lease.h"
@@ -33,7 +32,7 @@ class ExportReader {
   /// Returns true for an object of keys and values that has no field of an operation or an error.
   [[nodiscard]] static bool IsKeyMap(const text::Json& json);
   /// Replaces such an object by a list of entries. Returns kUsage for an unsupported value.
-  [[nodiscard]] Status KeyMapToList(text::Json* json);
+  [[nodiscard]] static Status KeyMapToList(text::Json* json);
   /// Replaces an etcd response by the list of its entries, and leaves other JSON unchanged. Call
   /// this for each JSON value before Translate. Returns kUsage if the response is incomplete.
   [[nodiscard]] Status Unwrap(text::Json* json);
@@ -46,7 +45,6 @@ class ExportReader {
   /// Returns the TTL of an exported lease and the id to use in this cluster, which the caller may
   /// replace. Returns null if the export does not list the lease.
   [[nodiscard]] api::LeaseGrant* FindLease(api::LeaseId exported);
-  [[nodiscard]] const std::set<std::string>& warnings() const { return warnings_; }
 
  private:
   /// The encoding of the entries that have no field to identify their format.
@@ -56,6 +54,7 @@ class ExportReader {
   };
 
   ValueEncoding DetectEncoding(const text::Json& entry);
+  void RejectIf(bool is_wrong, const char* reason);
   Status DropConsulFields(text::Json* entry);
   Status RewriteAsPut(text::Json* entry);
   Status HandleExportMetadata(const text::Json& line);
@@ -67,12 +66,11 @@ class ExportReader {
   InferredEncoding revisions_;  // An export's entries without "lease", or etcd's entries.
   bool has_etcd_keys_ = false;
   bool has_etcd_values_ = false;
-  bool has_consul_flags_ = false;
+  const char* final_rejection_ = nullptr;  // No later entry resolves this rejection.
   std::map<std::string, text::Json> consul_scope_;
   bool is_in_export_ = false;
   std::uint64_t export_keys_ = 0;
   std::map<api::LeaseId, api::LeaseGrant> leases_;
-  std::set<std::string> warnings_;
 };
 
 }  // namespace cairn::cli

@@ -226,8 +226,9 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
       "A line is put KEY VALUE, get KEY or del KEY, with quotes where needed, or JSON as for txn. "
       "The lines of `cairn export` put its keys back. "
       "A range needs --to END, --prefix or --from-key. Lines that begin with # are skipped. "
-      "Lines with the same key are executed in their order. The first line that fails ends the "
-      "batch.");
+      "Lines with the same key are executed in their order. A delete, and any line after a "
+      "condition, waits for the lines before it. The first line that fails, or whose condition "
+      "does not hold, ends the batch.");
 }
 
 void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {

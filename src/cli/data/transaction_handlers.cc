@@ -11,6 +11,7 @@
 #include "api/json/transaction_json.h"
 #include "api/operation.h"
 #include "api/ops/delete_range.h"
+#include "api/ops/scan_query.h"
 #include "api/transaction_format.h"
 #include "base/common/limits.h"
 #include "base/text/input_error.h"
@@ -72,25 +73,23 @@ std::string EffectText(const api::Transaction& transaction, bool held,
   return deleted > 1 ? text::CountText(deleted) + " keys deleted, " : "";
 }
 
-/// Reads the whole range of a get whose result was truncated.
-Status ReadWholeRange(client::Client* client, const api::TxnGet& get, Revision revision,
-                      api::TxnPart* part) {
-  api::RangeCall range{.from = get.keys.from,
-                       .to = get.keys.to.value_or(api::KeyAfter(get.keys.from)),
-                       .view = api::View::kAt,
-                       .revision = revision};
-  range.limit = get.limit;
-  range.keys_only = get.keys_only;
-  range.count_only = get.count_only;
-  api::TxnPart whole;
-  client::RangeRead read;
-  const Status status = client->Range(
-      range, 0, [&whole](const api::Entry& entry) { whole.entries.push_back(entry); }, &read);
-  if (!status.ok()) {
-    return Status::Other(TruncationText(get) + "; " + status.message());
-  }
-  *part = {read.count, read.next.has_value(), std::move(whole.entries)};
-  return Status::Ok();
+/// Prints the field "results" as json::ResultJson would, but holds only one entry at a time.
+void StreamResultsJson(const Invocation& command, const api::Transaction& transaction,
+                       TxnOutcome* outcome) {
+  std::ostream& out = *command.streams.out;
+  out << R"("results":[)";
+  VisitParts(transaction, outcome->returned, [&](const auto& operation, const auto& part) {
+    out << (&part == outcome->returned.parts.data() ? "" : ",") << R"({"entries":[)";
+    const char* separator = "";
+    const api::TxnPart whole =
+        StreamPart(command.client, operation, part, outcome, [&](const api::TxnPart& chunk) {
+          for (const api::Entry& entry : chunk.entries) {
+            out << std::exchange(separator, ",") << text::Dump(json::EntryJson(entry, true));
+          }
+        });
+    out << "]," << text::Dump({{"count", whole.count}, {"more", whole.more}}).substr(1);
+  });
+  out << "],";
 }
 
 TxnOutcome Transact(const Invocation& command, const api::Transaction& transaction) {
@@ -98,8 +97,8 @@ TxnOutcome Transact(const Invocation& command, const api::Transaction& transacti
   if (!status.ok()) {
     return {client::ToOperationResult(Status::Usage(status.message() + "; nothing was sent")), {}};
   }
-  return CompleteOutcome(command.client, transaction,
-                         command.client->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}));
+  return DecodeOutcome(transaction,
+                       command.client->Do({Op::kTxn, {}, api::EncodeTransaction(transaction)}));
 }
 
 int ExitCodeOfWrite(const Invocation& command, const client::OperationResult& result) {
@@ -172,8 +171,7 @@ int ReportChange(const Invocation& command, const std::string& op, const std::st
 
 }  // namespace
 
-TxnOutcome CompleteOutcome(client::Client* client, const api::Transaction& transaction,
-                           client::OperationResult result) {
+TxnOutcome DecodeOutcome(const api::Transaction& transaction, client::OperationResult result) {
   TxnOutcome outcome{std::move(result), {}};
   if (!client::IsDecided(outcome.result.code)) {
     return outcome;
@@ -197,18 +195,63 @@ TxnOutcome CompleteOutcome(client::Client* client, const api::Transaction& trans
     outcome.wrote = outcome.wrote || std::holds_alternative<api::TxnPut>(operation) ||
                     (std::holds_alternative<api::TxnDelete>(operation) && part.count > 0);
   });
-  std::vector<api::TxnPart>& parts = outcome.returned.parts;
-  VisitParts(transaction, outcome.returned, [&](const auto& operation, const auto& part) {
-    if (outcome.missing.ok() && IsTruncated(operation, part)) {
-      // A get in a transaction that wrote may have seen a state that matches no revision.
-      const auto* const get = outcome.wrote ? nullptr : std::get_if<api::TxnGet>(&operation);
-      outcome.missing =
-          get == nullptr ? Status::Other(TruncationText(operation))
-                         : ReadWholeRange(client, *get, outcome.result.revision,
-                                          &parts[static_cast<std::size_t>(&part - parts.data())]);
+  VisitParts(transaction, outcome.returned, [&outcome](const auto& operation, const auto& part) {
+    // A get in a transaction that wrote may have seen a state that matches no revision.
+    if (outcome.missing.ok() && outcome.wrote && IsTruncated(operation, part)) {
+      outcome.missing = Status::Other(TruncationText(operation));
     }
   });
   return outcome;
+}
+
+api::TxnPart StreamPart(client::Client* client, const api::TxnOperation& operation,
+                        const api::TxnPart& part, TxnOutcome* outcome,
+                        const std::function<void(const api::TxnPart&)>& print) {
+  const auto* const get = std::get_if<api::TxnGet>(&operation);
+  if (get == nullptr || !outcome->missing.ok() || !IsTruncated(operation, part)) {
+    print(part);
+    return {part.count, part.more};
+  }
+  const api::RangeCall range{.from = get->keys.from,
+                             .to = ops::EndOf(get->keys),
+                             .limit = get->limit,
+                             .keys_only = get->keys_only,
+                             .count_only = get->count_only,
+                             .view = api::View::kAt,
+                             .revision = outcome->result.revision};
+  client::RangeRead read;
+  const Status status = client->Range(
+      range, 0, [&print](const api::Entry& entry) { print({.entries = {entry}}); }, &read);
+  api::TxnPart whole{status.ok() ? read.count : part.count, !status.ok() || read.next.has_value()};
+  if (!status.ok()) {
+    outcome->missing = Status::Other(TruncationText(operation) + "; " + status.message());
+  }
+  print(whole);
+  return whole;
+}
+
+std::vector<client::OperationResult> DeleteInOrder(client::Client* client,
+                                                   const std::vector<client::Operation>& deletes) {
+  api::Transaction all;
+  for (const client::Operation& del : deletes) {
+    all.then.emplace_back(api::TxnDelete{.keys = {del.key, {}}});
+  }
+  TxnOutcome outcome =
+      DecodeOutcome(all, client->Run({{Op::kTxn, {}, api::EncodeTransaction(all)}}).front());
+  if (outcome.result.code == Code::kUnavailable || outcome.result.code == Code::kUnknownOutcome) {
+    RenameOpInMessage("del", &outcome.result);
+    return {outcome.result};
+  }
+  std::vector<client::OperationResult> results(outcome.result.ok() ? deletes.size() : 0);
+  for (std::size_t i = 0; i < std::min(results.size(), outcome.returned.parts.size()); ++i) {
+    results[i].code = outcome.returned.parts[i].count == 0 ? Code::kNotFound : Code::kOk;
+  }
+  // A refused transaction has deleted nothing. Single deletes show which key was refused.
+  while (results.size() < deletes.size() &&
+         (results.empty() || client::IsDecided(results.back().code))) {
+    results.push_back(client->Run({deletes[results.size()]}).front());
+  }
+  return results;
 }
 
 int RunPutIf(const Invocation& command, const std::string& key, const std::string& value,
@@ -296,7 +339,7 @@ int RunTxn(const Invocation& command, const std::string& text) {
         command, "txn",
         text::AppendClause(Status::Usage(transaction.status().message()), "nothing was sent"));
   }
-  const TxnOutcome outcome = Transact(command, transaction.value());
+  TxnOutcome outcome = Transact(command, transaction.value());
   const client::OperationResult& result = outcome.result;
   const bool decided = client::IsDecided(result.code);
   if (command.json) {
@@ -304,18 +347,24 @@ int RunTxn(const Invocation& command, const std::string& text) {
     if (decided && !outcome.result_lost) {
       json.update(json::ResultJson(outcome.returned));
     }
+    *command.streams.out << "{";
+    if (std::ranges::any_of(outcome.returned.parts, &api::TxnPart::more)) {
+      json.erase("results");
+      StreamResultsJson(command, transaction.value(), &outcome);
+    }
     if (!outcome.missing.ok()) {
       json.update({{"ok", false},
                    {"error", CodeName(outcome.missing.code())},
                    {"message", outcome.missing.message()}});
     }
-    *command.streams.out << text::Dump(json) << "\n";
+    *command.streams.out << text::Dump(json).substr(1) << "\n";
     return ExitCodeOfTxn(command, outcome);
   }
-  VisitParts(transaction.value(), outcome.returned,
-             [&command](const auto& operation, const auto& part) {
-               *command.streams.out << PartText(operation, part);
-             });
+  VisitParts(transaction.value(), outcome.returned, [&](const auto& operation, const auto& part) {
+    StreamPart(command.client, operation, part, &outcome, [&](const api::TxnPart& chunk) {
+      *command.streams.out << PartText(operation, chunk);
+    });
+  });
   if (!result.ok() && result.code != Code::kConditionFailed) {
     *command.streams.err << "cairn txn: " << result.message
                          << (result.code == Code::kNotFound ? "; nothing was applied" : "") << "\n";

@@ -4,8 +4,10 @@
 // entries. If a Condition fails, it prints the key's current state and returns 3.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/transaction.h"
 #include "cli/invocation.h"
@@ -29,11 +31,19 @@ struct TxnOutcome {
   Status missing = {};       ///< Not ok if `returned` lacks entries that the transaction asked for.
 };
 
-/// Decodes the result of a transaction. If the transaction wrote nothing, also reads the entries
-/// that exceeded the size limits of a result.
-[[nodiscard]] TxnOutcome CompleteOutcome(client::Client* client,
-                                         const api::Transaction& transaction,
-                                         client::OperationResult result);
+/// Decodes the result of a transaction.
+[[nodiscard]] TxnOutcome DecodeOutcome(const api::Transaction& transaction,
+                                       client::OperationResult result);
+/// Passes the result of one operation to `print`. If that is a truncated get, reads the range at the
+/// transaction's revision, passes each entry alone, and then passes the count. Returns the count and
+/// `more` of the whole result. A failed read sets `outcome->missing`.
+api::TxnPart StreamPart(client::Client* client, const api::TxnOperation& operation,
+                        const api::TxnPart& part, TxnOutcome* outcome,
+                        const std::function<void(const api::TxnPart& chunk)>& print);
+/// Runs up to kMaxTxnOperations deletes of single keys as one write, so that none is applied unless
+/// all earlier ones are. The results end with the first delete that failed.
+[[nodiscard]] std::vector<client::OperationResult> DeleteInOrder(
+    client::Client* client, const std::vector<client::Operation>& deletes);
 
 /// Puts the key if `condition` holds, and attaches it to `lease` unless that is 0.
 int RunPutIf(const Invocation& command, const std::string& key, const std::string& value,

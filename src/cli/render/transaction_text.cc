@@ -54,10 +54,9 @@ void VisitBranch(const api::Transaction& transaction, bool succeeded,
       return;
     }
     const api::TxnPart& part = parts[(*next)++];
+    visit(operation, part);
     if (const auto* const nested = std::get_if<api::Transaction>(&operation)) {
       VisitBranch(*nested, part.count != 0, parts, next, visit);
-    } else {
-      visit(operation, part);
     }
   }
 }
@@ -93,6 +92,22 @@ std::string PartText(const api::TxnOperation& operation, const api::TxnPart& par
     text += EntryText(entry, get == nullptr || !get->keys_only);
   }
   return text;
+}
+
+std::string PartJsonLines(const api::TxnOperation& operation, const api::TxnPart& part) {
+  const auto* const get = std::get_if<TxnGet>(&operation);
+  if (get != nullptr && get->count_only) {
+    return text::Dump({{"count", part.count}, {"more", part.more}}) + "\n";
+  }
+  std::string lines;
+  for (const api::Entry& entry : part.entries) {
+    text::Json json{{"key", text::BytesToJson(entry.key)}};
+    if (get == nullptr || !get->keys_only) {
+      json["value"] = text::BytesToJson(entry.value);
+    }
+    lines += text::Dump(json) + "\n";
+  }
+  return lines;
 }
 
 std::string CurrentValueText(const std::string& key, const api::TxnPart& found) {

@@ -8,12 +8,16 @@
 
 namespace cairn::cli {
 
-/// Calls `visit` for each operation that ran, with its result.
+/// Calls `visit` for each operation that ran, with its result. A nested transaction precedes its
+/// operations.
 void VisitParts(
     const api::Transaction& transaction, const api::TxnResult& result,
     const std::function<void(const api::TxnOperation& operation, const api::TxnPart& part)>& visit);
 /// Formats the result of one operation: one line per entry, or a count.
 [[nodiscard]] std::string PartText(const api::TxnOperation& operation, const api::TxnPart& part);
+/// Like PartText, but each line is a JSON object.
+[[nodiscard]] std::string PartJsonLines(const api::TxnOperation& operation,
+                                        const api::TxnPart& part);
 /// Returns true if a size limit has truncated the result. TruncationText explains that to the user.
 [[nodiscard]] bool IsTruncated(const api::TxnOperation& operation, const api::TxnPart& part);
 [[nodiscard]] std::string TruncationText(const api::TxnOperation& operation);
