@@ -150,16 +150,14 @@ int RunExport(const Invocation& command, const CommandArgs& args) {
     return Reject(command, "export", status);
   }
   writer.End();
-  const int code = FinishOutput(command.streams, Code::kOk);
-  if (code != 0 || writer.unknown_ttls() == 0) {
-    return code;
-  }
-  *command.streams.err
-      << "cairn export: the export has all keys, but lacks the TTL of "
-      << text::Plural(writer.unknown_ttls(), "lease")
-      << R"( whose grant is pruned or hidden from this client; replace each "ttl":null by )"
-         "a number of seconds before you load the export\n";
-  return kExitApplied;
+  return FinishJob(
+      command.streams, "export",
+      writer.unknown_ttls() == 0
+          ? ""
+          : "the export has all keys, but lacks the TTL of " +
+                text::Plural(writer.unknown_ttls(), "lease") +
+                R"( whose grant is pruned or hidden from this client; replace each "ttl":null by )"
+                "a number of seconds before you load the export");
 }
 
 }  // namespace cairn::cli
