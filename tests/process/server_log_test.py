@@ -366,6 +366,15 @@ class ServerTerminal(ProcessTest):
         terminal.type("\t")
         terminal.sees(r"ueue")
 
+    def test_a_pasted_tab_stays_in_the_line(self):
+        cluster = self.make_cluster(1).form()
+        terminal = Terminal(cluster, 1, [PROGRAM, "client", "1"])
+        self.addCleanup(terminal.close)
+        terminal.sees(r"client 1> ")
+        terminal.type('put a "x\ty"\n\tput\tb\t2\n')
+        wait_until("both lines are executed", lambda: cluster.cairn("get", "b").code == 0)
+        self.assertEqual((cluster.get("a"), cluster.get("b")), (b"x\ty", b"2"))
+
     def test_no_key_of_the_terminal_but_control_c_ends_it(self):
         cluster = self.make_cluster(1)
         terminal = Terminal(cluster, 1)

@@ -31,6 +31,7 @@ namespace cairn::terminal {
 namespace {
 
 constexpr int kHistorySize = 1000;
+constexpr std::size_t kTabColumns = 8;
 constexpr int kForegroundCheckMillis = 100;
 constexpr std::size_t kReadChunkBytes = std::size_t{64} << 10;
 
@@ -59,10 +60,17 @@ std::size_t CommonPrefixLength(const std::string& a, const std::string& b) {
   return length;
 }
 
-/// Returns the width of UTF-8 text in columns. Double-width characters count as one.
-std::size_t Columns(std::string_view text) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      text, [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0) != 0x80; }));
+/// Returns the width of UTF-8 text in columns, on rows of `row_width`. Double-width characters count
+/// as one.
+std::size_t Columns(std::string_view text, std::size_t row_width) {
+  std::size_t width = 0;
+  for (const char byte : text) {
+    width += (static_cast<unsigned char>(byte) & 0xC0) != 0x80 ? 1 : 0;
+    while (byte == '\t' && width % row_width % kTabColumns != 0) {
+      ++width;
+    }
+  }
+  return width;
 }
 
 /// Returns the signals that require a redraw: a resize, and a continue after a stop.
@@ -222,16 +230,15 @@ struct LineEditor::Impl {
   static unsigned char OnTab(EditLine* edit, int /*key*/) {
     const LineInfo* line = el_line(edit);
     const std::string start(line->buffer, line->cursor);
-    if (start.find_first_of(" (") != std::string::npos) {
-      return CC_NORM;
-    }
     const Completion completion = Complete(start, FromEditLine(edit)->commands);
+    // A tab is text if it completes nothing, or if the rest of a pasted line follows an ambiguous word.
+    pollfd input = {STDIN_FILENO, POLLIN, 0};
+    if (completion.choices.empty() ? completion.text == start : ::poll(&input, 1, 0) > 0) {
+      return el_insertstr(edit, "\t") == 0 ? CC_REFRESH : CC_ERROR;
+    }
     if (completion.text != start) {
       el_deletestr(edit, static_cast<int>(start.size()));
       return el_insertstr(edit, completion.text.c_str()) == 0 ? CC_REFRESH : CC_ERROR;
-    }
-    if (completion.choices.empty()) {
-      return CC_ERROR;
     }
     std::string list = "\n";
     for (const std::string& choice : completion.choices) {
@@ -319,7 +326,8 @@ struct LineEditor::Impl {
     winsize window{};
     const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
     const std::size_t columns = known ? window.ws_col : 80;
-    const std::size_t rows = (Columns(prompt) + Columns({line->buffer, line->cursor})) / columns;
+    const std::size_t rows =
+        Columns(prompt + std::string(line->buffer, line->cursor), columns) / columns;
     if (rows > 0) {
       std::printf("\r\x1b[%zuA\x1b[J", rows);
     } else {
