@@ -41,12 +41,44 @@ class Transactions(SharedClusterTest):
         self.assertEqual(self.txn('{"then": [{"del": "unset", "to": ""}]}').code, 2)
         self.assertEqual(self.cluster.get("unset"), b"kept")
 
-    def test_a_benchmark_deletes_its_own_keys_unless_it_is_to_keep_them(self):
-        self.cluster.put("bench-mark", "mine")
-        for words, count in ((("--fill",), 1), (("--fill", "--keep"), 21), (("--op", "get"), 21), ((), 1)):
-            done = self.cluster.cairn("bench", "--keys", "20", "--warmup", "0", "--seconds", "0.1", *words)
-            self.assertEqual(done.code, 0, done)
-            self.assertEqual(self.cluster.cairn("get", "bench-", "--prefix", "--count").text, f"{count}\n")
+    def test_a_benchmark_overwrites_and_deletes_only_its_own_keys(self):
+        def bench(*words, code=0):
+            done = self.cluster.cairn("bench", "--keys", "20", "--warmup", "0", "--seconds", "0.1",
+                                      *words)
+            self.assertEqual(done.code, code, done)
+            return done
+
+        def stored():
+            return self.cluster.cairn("get", "bench-", "--prefix", "--json").lines
+
+        for key in ("bench-mark", "bench-0000000003/config", "bench-0000000007"):
+            self.cluster.put(key, "mine")
+        before = stored()
+        bench("--fill")
+        self.assertIn("bench-0000000007", bench("--fill", "--keep", code=2).err)
+        self.assertEqual(stored(), before)
+
+        self.cluster.cairn("del", "bench-0000000007")
+        for _ in range(2):
+            bench("--fill", "--keep")
+        before = stored()
+        self.assertEqual(len(before), 22)
+        for op in ("get", "mix", "put"):
+            self.assertEqual(bench("--op", op, "--json").json["not_found"], 0)
+        self.assertEqual(stored(), before)
+
+    def test_a_benchmark_leaves_the_keys_of_one_that_still_runs(self):
+        def count():
+            return int(self.cluster.cairn("get", "bench-", "--prefix", "--count").text)
+
+        words = ("bench", "--keys", "20", "--fill", "--op", "get", "--warmup", "0", "--rate", "20")
+        before = count()
+        running = self.cluster.start_client(*words, "--seconds", "600")
+        self.addCleanup(self.cluster.cairn, "del", "bench-x", "--prefix")
+        self.addCleanup(running.kill)
+        wait_until("the first benchmark has filled its keys", lambda: count() == before + 20)
+        self.assertEqual(self.cluster.cairn(*words, "--seconds", "0.1").code, 0)
+        self.assertEqual(count(), before + 20)
 
     def test_a_long_value_is_shown_whole(self):
         value = "long" * 100

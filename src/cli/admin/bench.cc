@@ -1,5 +1,6 @@
 #include "cli/admin/bench.h"
 
+#include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -31,8 +32,6 @@ constexpr double kMaxBenchSeconds = 86'400;
 constexpr int kMaxBenchRuns = 1000;
 /// Enough to fill blocks of the largest size.
 constexpr std::uint32_t kFillClients = 512;
-constexpr char kBenchInterrupted[] =
-    "\ncairn bench: interrupted; `cairn del bench-0 --prefix` deletes the keys that it wrote\n";
 
 Micros ToMicros(double seconds) { return static_cast<Micros>(seconds * 1e6); }
 
@@ -89,6 +88,7 @@ class Bench {
   [[nodiscard]] Code last_error() const { return last_error_; }
 
  private:
+  Status ChooseKeys(client::Client* client);
   Status RunSeries(const load::LoadOptions& options);
   Result<load::BenchRun> RunOnce(const std::string& op, const load::LoadOptions& options,
                                  int number);
@@ -122,7 +122,49 @@ Status Bench::Prepare() {
   CAIRN_RETURN_IF_ERROR(options.status());
   options_ = std::move(options).value();
   show_progress_ = streams_.err == &std::cerr && isatty(STDERR_FILENO) == 1;
-  return Status::Ok();
+  return args_.fill || options_.op != load::LoadOp::kGet ? ChooseKeys(&client) : Status::Ok();
+}
+
+/// Makes sure that the benchmark overwrites and deletes no key that a benchmark has not written.
+Status Bench::ChooseKeys(client::Client* client) {
+  load::KeyPrefixes& prefixes = options_.prefixes;
+  std::string first;
+  std::string last;
+  const load::Workload kept(options_.op, args_.keys, 0, 0);
+  kept.SetKey({true, 0}, &first);
+  kept.SetKey({true, args_.keys - 1}, &last);
+  if (!args_.keep) {
+    // No other client has keys under a random prefix, so one request can delete them all.
+    prefixes.write += fmt::format("x{:012x}-", client->environment().random() >> 16);
+    prefixes.read = prefixes.write;
+    static std::string message;  // The handler may read it until the process ends.
+    message = "\ncairn bench: interrupted; `cairn del " + prefixes.write +
+              " --prefix` deletes the keys that it wrote\n";
+    PrintOnInterrupt(message.c_str());
+    if (args_.fill || options_.op == load::LoadOp::kPut) {
+      return Status::Ok();
+    }
+  }
+  std::string foreign;
+  const auto visit = [&](const api::Entry& entry) {
+    const std::string& key = entry.key;
+    if (key.size() != first.size() ||
+        key.find_first_not_of("0123456789", sizeof load::kKeptKeyPrefix - 1) != std::string::npos) {
+      return;
+    }
+    if (load::Workload::ValueMatchesKey(key, entry.value)) {
+      prefixes.read = load::kKeptKeyPrefix;  // The gets read what an earlier benchmark has kept.
+    } else if (args_.keep) {
+      foreign = key;
+    }
+  };
+  CAIRN_RETURN_IF_ERROR(client->Range(
+      {.from = first, .to = api::KeyAfter(last), .limit = args_.keep ? 0U : 1U}, 0, visit));
+  return foreign.empty()
+             ? Status::Ok()
+             : Status::Usage(
+                   "--keep would overwrite the key " + foreign +
+                   ", which no benchmark has written; delete that key, or leave out --keep");
 }
 
 Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summary) const {
@@ -172,20 +214,15 @@ Status Bench::DeleteKeys() {
   if (!has_written_ || args_.keep) {
     return Status::Ok();
   }
-  std::string first;
-  std::string last;
-  load::Workload::SetKey(0, &first);
-  load::Workload::SetKey(args_.keys - 1, &last);
+  const std::string& prefix = options_.prefixes.write;
   client::Client client(cluster_file_, {.timeout = options_.timeout},
                         streams_.environment(cluster_file_));
-  ops::DeleteRange op(client.FreshSession(), {.keys = {first, api::KeyAfter(last)}},
+  ops::DeleteRange op(client.FreshSession(), {.keys = {prefix, api::EndOfPrefix(prefix)}},
                       client.PatientTerms());
   const client::OperationResult result = client.Drive(op, [] { return true; });
   return result.ok() ? Status::Ok()
-                     : Status::Other(
-                           "the benchmark's keys may remain, and `cairn del bench-0 --prefix` "
-                           "deletes them: " +
-                           result.message);
+                     : Status::Other("the benchmark's keys may remain, and `cairn del " + prefix +
+                                     " --prefix` deletes them: " + result.message);
 }
 
 Status Bench::RunSeries(const load::LoadOptions& options) {
@@ -257,10 +294,7 @@ void Bench::Print(const load::BenchRun& run) {
 int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams) {
   Bench bench(args, global, streams);
   Status status = bench.Prepare();
-  if (status.ok()) {
-    PrintOnInterrupt(kBenchInterrupted);
-    status = bench.Run();
-  }
+  status = status.ok() ? bench.Run() : status;
   const Status deleted = bench.DeleteKeys();
   if (!deleted.ok()) {
     *streams.err << "cairn bench: " << deleted.message() << "\n";
@@ -315,7 +349,8 @@ void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Str
       ->check(CLI::Range(1, kMaxBenchRuns))
       ->type_name("N");
   app->add_flag("--fill", args->fill, "put every key of the key space first");
-  app->add_flag("--keep", args->keep, "do not delete the keys at the end");
+  app->add_flag("--keep", args->keep,
+                "keep the keys for later runs to read, as bench-0000000000 and so on");
   app->callback([=] { *exit_code = RunBench(*args, *global, streams); });
 }
 

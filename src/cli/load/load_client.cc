@@ -29,7 +29,7 @@ void LoadClient::Begin(const LoadOperation& operation, Workload* workload, Micro
   backoff = 0;
   followed_hint = false;
   if (!is_write_) {
-    Workload::SetKey(operation.key_index, &std::get<api::Read>(read_).key);
+    workload->SetKey(operation, &std::get<api::Read>(read_).key);
     return;
   }
   // Reuse the buffers of the previous put.
@@ -38,7 +38,7 @@ void LoadClient::Begin(const LoadOperation& operation, Workload* workload, Micro
   request.op = Op::kPut;
   request.key = std::move(last.key);
   request.value = std::move(last.value);
-  Workload::SetKey(operation.key_index, &request.key);
+  workload->SetKey(operation, &request.key);
   workload->SetValue(request.key, &request.value);
   write_.emplace(&session_, std::move(request));
   const bool numbered = write_->AssignSequence(now);

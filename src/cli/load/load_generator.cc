@@ -35,7 +35,8 @@ LoadGenerator::LoadGenerator(config::Cluster cluster, LoadOptions options,
     : cluster_(std::move(cluster)),
       options_(std::move(options)),
       environment_(std::move(environment)),
-      workload_(options_.op, options_.keys, options_.value_size, environment_.random()) {
+      workload_(options_.op, options_.keys, options_.value_size, environment_.random(),
+                options_.prefixes) {
   CAIRN_CHECK(
       options_.clients > 0 && options_.clients <= kMaxLoadClients && !options_.nodes.empty(),
       "a load has clients, and nodes to go to");

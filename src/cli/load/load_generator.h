@@ -37,6 +37,7 @@ struct LoadOptions {
   Micros duration = 0;             ///< Measured. Ignored for kFill, which ends by itself.
   Micros timeout = 5'000'000;      ///< For one operation with all its retries.
   Micros try_timeout = 1'200'000;  ///< Time for a node to reply before the next one is tried.
+  KeyPrefixes prefixes = {};
 };
 
 struct LoadProgress {

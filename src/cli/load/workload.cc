@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <utility>
 
 #include "base/common/check.h"
 
 namespace cairn::load {
 
-Workload::Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed)
-    : op_(op), keys_(keys), value_size_(value_size), random_(seed) {
+Workload::Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed,
+                   KeyPrefixes prefixes)
+    : op_(op), keys_(keys), value_size_(value_size), prefixes_(std::move(prefixes)), random_(seed) {
   CAIRN_CHECK(keys_ > 0, "a key space has keys");
 }
 
@@ -22,11 +24,12 @@ std::optional<LoadOperation> Workload::Next() {
   return LoadOperation{is_write, (bits & ~(std::uint64_t{1} << 63)) % keys_};
 }
 
-void Workload::SetKey(std::uint64_t key_index, std::string* key) {
+void Workload::SetKey(const LoadOperation& operation, std::string* key) const {
   std::array<char, 32> text{};
-  const int length = std::snprintf(text.data(), text.size(), "bench-%010llu",
-                                   static_cast<unsigned long long>(key_index));
-  key->assign(text.data(), static_cast<std::size_t>(length));
+  const int length = std::snprintf(text.data(), text.size(), "%010llu",
+                                   static_cast<unsigned long long>(operation.key_index));
+  key->assign(operation.is_write ? prefixes_.write : prefixes_.read)
+      .append(text.data(), static_cast<std::size_t>(length));
 }
 
 void Workload::SetValue(std::string_view key, std::string* value) {

@@ -1,7 +1,7 @@
 #pragma once
-// Generates the operations of a benchmark. Keys have 16 bytes, and are drawn uniformly from a key
-// space (kFill uses each once, in order). Values have a fixed size and begin with their key, so
-// that a read can check its result.
+// Generates the operations of a benchmark. Keys are a prefix and ten digits, and are drawn
+// uniformly from a key space (kFill uses each once, in order). Values have a fixed size and begin
+// with their key, so that a read can check its result.
 
 #include <cstdint>
 #include <cstring>
@@ -39,16 +39,25 @@ struct LoadOperation {
   std::uint64_t key_index = 0;
 };
 
+/// The prefix of the keys that stay after a benchmark, for later ones to read.
+inline constexpr char kKeptKeyPrefix[] = "bench-";
+
+struct KeyPrefixes {
+  std::string read = kKeptKeyPrefix;
+  std::string write = kKeptKeyPrefix;
+};
+
 class Workload {
  public:
   /// Requires: keys > 0.
-  Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed);
+  Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed,
+           KeyPrefixes prefixes = {});
 
   /// Returns the next operation, or nullopt once kFill has put every key.
   std::optional<LoadOperation> Next();
 
   /// Sets `key` to a name such as "bench-0000000042".
-  static void SetKey(std::uint64_t key_index, std::string* key);
+  void SetKey(const LoadOperation& operation, std::string* key) const;
   /// Sets `value` to the key followed by new, incompressible bytes.
   void SetValue(std::string_view key, std::string* value);
   /// Returns true if SetValue could have made this value for this key, with any value size.
@@ -58,6 +67,7 @@ class Workload {
   LoadOp op_;
   std::uint64_t keys_;
   std::size_t value_size_;
+  KeyPrefixes prefixes_;
   std::uint64_t filled_ = 0;
   std::mt19937_64 random_;
 };

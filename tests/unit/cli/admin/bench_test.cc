@@ -24,6 +24,9 @@ class BenchTest : public CommandFixture {
   void Lead(NodeId leader, const api::ReplyBody& answer) {
     for (auto& [id, node] : fake_.nodes) {
       node.answer = [self = id, leader, answer](const api::CallBody& body) {
+        if (std::holds_alternative<api::RangeCall>(body)) {
+          return api::ReplyBody(api::RangePart{.slot = 10, .revision = 1});
+        }
         if (!std::holds_alternative<api::StatusCall>(body)) {
           return answer;
         }
@@ -87,7 +90,7 @@ TEST_F(BenchTest, MachinesGetOneObjectForEachRun) {
   EXPECT_GE(runs[3]["p99_us"], runs[3]["p50_us"]);
   EXPECT_GE(runs[3]["max_us"], runs[3]["p999_us"]);
   EXPECT_EQ(runs[3]["errors"], text::Json::object());
-  EXPECT_EQ(fake_.nodes[1].WriteAt(1).value.size(), 7U) << "after the question who leads";
+  EXPECT_EQ(fake_.nodes[1].WriteAt(2).value.size(), 7U) << "after the status and the kept keys";
 }
 
 TEST_F(BenchTest, ErrorsAreToldByTheirKindAndByTheExitCode) {
@@ -99,7 +102,7 @@ TEST_F(BenchTest, ErrorsAreToldByTheirKindAndByTheExitCode) {
 }
 
 TEST_F(BenchTest, ItGoesThroughTheNodesThatAreNamed) {
-  EXPECT_EQ(RunHere({"--node", "2,3"}), 0) << err_;
+  EXPECT_EQ(RunHere({"--node", "2,3", "--op", "get"}), 0) << err_;
   EXPECT_EQ(fake_.nodes[1].calls.size(), 1U) << "only the question who the members are";
   EXPECT_GT(fake_.nodes[2].calls.size(), 1U);
   EXPECT_GT(fake_.nodes[3].calls.size(), 1U);

@@ -9,7 +9,7 @@ namespace {
 
 std::string KeyOf(std::uint64_t number) {
   std::string key;
-  Workload::SetKey(number, &key);
+  Workload(LoadOp::kPut, 1, 0, 1).SetKey({true, number}, &key);
   return key;
 }
 
