@@ -76,12 +76,12 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def cairn_from(file, size=1):
+def cairn_from(file, size=1, options=()):
     """The etcd port of a follower, if there is one. Without a file the cluster is empty."""
     with contextlib.closing(Cluster(size, etcd=True, prefix="cairn-etcd-snapshot-")) as cluster:
         if file:
             done = cluster.cairn("import", file, "--out", cluster.directory / "imported",
-                                 "--bump-revision", "0")
+                                 "--bump-revision", "0", *options)
             assert done.code == 0, done
             cluster.take_directories(cluster.directory / "imported")
         cluster.form()
@@ -112,7 +112,7 @@ def move_in(etcd, keep):
     if keep:
         for kind, data in (("snapshot", file.read_bytes()), ("json", json.dumps(state).encode())):
             (keep / f"etcd-{version}.{kind}.xz").write_bytes(lzma.compress(data))
-    with cairn_from(etcd.folder / "source/member/snap/db") as port:
+    with cairn_from(etcd.folder / "source/member/snap/db", options=["--skip-hash-check"]) as port:
         check(f"cairn on the member's file of etcd {version}", port, state)
     return file, state
 

@@ -370,8 +370,9 @@ std::string Resealed(std::string file) {
 void Snapshots(std::string_view bytes) {
   for (const std::string& file : {std::string(bytes), Resealed(std::string(bytes))}) {
     kv::MemoryTable index;
-    offline::EtcdSnapshotSource source(bolt::MemoryInput("fuzz", file), &index,
-                                       [](auto, auto, auto) { return Status::Ok(); });
+    offline::EtcdSnapshotSource source(
+        bolt::MemoryInput("fuzz", file), &index, [](auto, auto, auto) { return Status::Ok(); },
+        /*may_lack_checksum=*/true);
     ImportFrom(&source);
   }
 }

@@ -71,11 +71,11 @@ class SnapshotImport(ProcessTest):
     def test_a_bare_file_of_3_5_through_a_pipe_with_a_margin(self):
         snapshot, state = sample("3.5")
         done = self.cluster.cairn("import", "-", "--out", self.out, "--bump-revision", "1000",
-                                  "--json", stdin=snapshot[:-32] + bytes(4 * PAGE))
+                                  "--json", "--skip-hash-check",
+                                  stdin=snapshot[:-32] + bytes(4 * PAGE))
         self.start(done)
         self.assertEqual(state_of(self.port), state | {"revision": state["revision"] + 1000})
         self.assert_past_begins_at(state["revision"] + 1000)
-        self.assertIn("has no checksum", done.err)
         self.assertEqual(done.json["snapshot"],
                          {"checksum": False, "users_left_out": ["root", "web"],
                           "roles_left_out": ["reader"], "keys_without_their_lease": []})
@@ -85,12 +85,19 @@ class SnapshotImport(ProcessTest):
         for data, why in ((snapshot[:30], "is cut off"), (snapshot[:5 * PAGE], "is cut off"),
                           (snapshot[:5 * PAGE + 32], "is cut off"), (snapshot[:-1], "was cut off"),
                           (snapshot.replace(b"second life", b"Second life"), "SHA-256"),
+                          (snapshot[:-32], "--skip-hash-check"),
                           (in_a_circle(snapshot), "point in a circle")):
             with self.subTest(why=why, size=len(data)):
                 done = self.run_import(data)
                 self.assertEqual(done.code, 6, done)
                 self.assertIn(why, done.err)
                 self.assertEqual(list(self.cluster.directory.glob("imported*")), [])
+
+    def test_a_wrong_checksum_is_refused_with_any_option(self):
+        snapshot, _ = sample("3.5")
+        done = self.run_import(snapshot.replace(b"second life", b"Second life"),
+                               "--skip-hash-check")
+        self.assertEqual((done.code, "SHA-256" in done.err), (6, True), done)
 
     def test_the_file_of_a_running_etcd_and_a_margin_beyond_the_limit_are_refused(self):
         snapshot, _ = sample("3.4")

@@ -32,6 +32,7 @@ struct ImportArgs {
   std::string out;
   std::optional<Revision> bump;
   ClusterVersion version = kFloorVersion;
+  bool may_lack_checksum = false;
   bool json = false;
 };
 
@@ -57,7 +58,8 @@ Result<offline::ImportResult> ImportFile(const ImportArgs& args, const config::C
   // Check the output directory first, because the input may be a pipe, which can't be read twice.
   const Status out_status = offline::CheckOutputUnused(args.out);
   const Result<offline::ImportInput> input =
-      out_status.ok() ? offline::OpenImportInput(args.file, progress) : out_status;
+      out_status.ok() ? offline::OpenImportInput(args.file, args.may_lack_checksum, progress)
+                      : out_status;
   CAIRN_RETURN_IF_ERROR(input.status());
   Result<offline::ImportResult> result =
       offline::Import(input->source.get(),
@@ -90,12 +92,6 @@ text::Json NameSampleJson(const offline::NameSample& sample) {
 
 std::string RemarksText(const offline::SnapshotRemarks& remarks) {
   std::string text;
-  if (!remarks.has_checksum) {
-    text +=
-        "note: the file has no checksum, like a member's own member/snap/db, so damage within a "
-        "value goes unnoticed. Such a file lacks the last writes unless etcd was stopped cleanly. "
-        "`etcdctl snapshot save` gives a file with a checksum.\n";
-  }
   if (!remarks.has_both_metas) {
     text +=
         "note: one of the file's two meta pages is damaged. As etcd does, the import has used the "
@@ -214,6 +210,10 @@ void AddImport(CLI::App* parent, int* exit_code, const Streams& streams) {
       ->type_name("N")
       ->check(CLI::Range(Revision{0}, offline::kMaxImportedNumber).description(""))
       ->excludes(skip);
+  app->add_flag(
+      "--skip-hash-check", args->may_lack_checksum,
+      "accept an etcd file without a checksum, such as member/snap/db, which lacks the last "
+      "writes after a crash");
   app->add_option("--cluster-version", args->version,
                   "has no effect: the new cluster has version 5")
       ->type_name("N")

@@ -78,7 +78,8 @@ Result<bolt::Input> CopySnapshot(const backup::Source& source, const ImportProgr
   }
 }
 
-Result<ImportInput> MakeSnapshotInput(bolt::Input file, const ImportProgress& progress) {
+Result<ImportInput> MakeSnapshotInput(bolt::Input file, bool may_lack_checksum,
+                                      const ImportProgress& progress) {
   auto created = ScratchState::Make(0);
   if (!created.ok()) {
     return AddTmpdirHint(created.status());
@@ -93,18 +94,19 @@ Result<ImportInput> MakeSnapshotInput(bolt::Input file, const ImportProgress& pr
         // A full disk under the state would terminate the process.
         return AddTmpdirHint(
             scratch->CheckFreeSpace(done + std::min<std::uintmax_t>(done, kSnapshotIndexMargin)));
-      });
+      },
+      may_lack_checksum);
   const SnapshotRemarks* const remarks = &source->remarks();
   return ImportInput{std::move(index), std::move(source), remarks};
 }
 
 }  // namespace
 
-Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgress& progress) {
+Result<ImportInput> OpenImportInput(const std::string& path, bool may_lack_checksum,
+                                    const ImportProgress& progress) {
   if (std::error_code ignored; std::filesystem::exists(path + "/member/snap/db", ignored)) {
-    return Status::Usage(path +
-                         " is a data directory of etcd; name a file that `etcdctl snapshot save` "
-                         "wrote, or else the file member/snap/db in it");
+    return Status::Usage(
+        path + " is a data directory of etcd; name a file that `etcdctl snapshot save` wrote");
   }
   const Result<InputFile> file =
       OpenInputFile(path, "export or snapshot", "`cairn export` or `etcdctl snapshot save`");
@@ -119,7 +121,8 @@ Result<ImportInput> OpenImportInput(const std::string& path, const ImportProgres
   const Result<bolt::Input> snapshot = path != "-" && file->bytes
                                            ? OpenSnapshotFile(path, *file->bytes)
                                            : CopySnapshot(source, progress);
-  return snapshot.ok() ? MakeSnapshotInput(snapshot.value(), progress) : snapshot.status();
+  return snapshot.ok() ? MakeSnapshotInput(snapshot.value(), may_lack_checksum, progress)
+                       : snapshot.status();
 }
 
 }  // namespace cairn::offline

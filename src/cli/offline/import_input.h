@@ -20,7 +20,7 @@ struct ImportInput {
 
 /// Opens `path` ("-" is standard input), and copies a piped snapshot to a temporary file. Returns
 /// kUsage if it is unreadable or in use by etcd, and kOther if temporary files can't be written.
-[[nodiscard]] Result<ImportInput> OpenImportInput(const std::string& path,
+[[nodiscard]] Result<ImportInput> OpenImportInput(const std::string& path, bool may_lack_checksum,
                                                   const ImportProgress& progress);
 
 }  // namespace cairn::offline

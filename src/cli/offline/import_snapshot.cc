@@ -50,6 +50,14 @@ Result<Hash> EtcdSnapshotSource::HashExtent(bolt::Extent extent, bool report_pro
 Status EtcdSnapshotSource::VerifyChecksum() {
   const std::uint64_t rest = bytes() % kSnapshotSectorBytes;
   remarks_.has_checksum = rest == kSnapshotChecksumBytes;
+  if (rest == 0 && !may_lack_checksum_) {
+    return Status::Integrity(file_.input().name +
+                             " has no checksum: it is cut off, or is a member's own "
+                             "member/snap/db, which lacks the last "
+                             "writes unless etcd was stopped cleanly. Start etcd, and import what "
+                             "`etcdctl snapshot save` "
+                             "writes, or pass --skip-hash-check to import the file as it is");
+  }
   if (!remarks_.has_checksum) {
     return rest == 0
                ? Status::Ok()

@@ -47,9 +47,13 @@ class EtcdSnapshotSource final : public ImportSource {
   using ProgressCallback =
       std::function<Status(std::string_view step, std::uint64_t done, std::uint64_t total)>;
 
-  /// `index` must be empty, and is not owned.
-  EtcdSnapshotSource(bolt::Input input, kv::Table* index, ProgressCallback on_progress)
-      : file_(std::move(input)), index_(index), on_progress_(std::move(on_progress)) {}
+  /// `index` must be empty, and is not owned. A file without a checksum needs `may_lack_checksum`.
+  EtcdSnapshotSource(bolt::Input input, kv::Table* index, ProgressCallback on_progress,
+                     bool may_lack_checksum = false)
+      : file_(std::move(input)),
+        index_(index),
+        on_progress_(std::move(on_progress)),
+        may_lack_checksum_(may_lack_checksum) {}
 
   [[nodiscard]] Result<Revision> Begin() override;
   [[nodiscard]] Result<Item> Next() override;
@@ -76,6 +80,7 @@ class EtcdSnapshotSource final : public ImportSource {
   bolt::FileReader file_;
   kv::Table* index_;
   ProgressCallback on_progress_;
+  bool may_lack_checksum_;
   SnapshotRemarks remarks_;
   Revision revision_ = 1;  // etcd's revision before its first write.
   std::uint64_t indexed_rows_ = 0;

@@ -22,11 +22,12 @@ class ImportSnapshotTest : public ::testing::Test {
     return file + std::string(ViewOf(chain::Sha256(file).bytes));
   }
 
-  Result<ImportCounts> Read(const std::string& bytes) {
+  Result<ImportCounts> Read(const std::string& bytes, bool may_lack_checksum = false) {
     kv::MemoryTable index;
     table_ = {};
-    EtcdSnapshotSource source(bolt::MemoryInput("sample", bytes), &index,
-                              [](auto, auto, auto) { return Status::Ok(); });
+    EtcdSnapshotSource source(
+        bolt::MemoryInput("sample", bytes), &index, [](auto, auto, auto) { return Status::Ok(); },
+        may_lack_checksum);
     Result<ImportCounts> counts = RowImporter(&table_).Load(
         &source, [this](const std::string& fault) { faults_.push_back(fault); },
         [](const ImportCounts&) { return Status::Ok(); });
@@ -111,7 +112,8 @@ TEST_F(ImportSnapshotTest, SaysWhatItLeavesOut) {
   etcd_.buckets["authUsers"] = {{"root", ""}, {"web", ""}};
   etcd_.buckets["authRoles"] = {{"reader", ""}};
   etcd_.Create("orphan", "v", 2, 9);
-  ASSERT_TRUE(Read(bolt::testing::FileOf(etcd_.buckets)).ok());
+  EXPECT_EQ(Read(bolt::testing::FileOf(etcd_.buckets)).status().code(), Code::kIntegrity);
+  ASSERT_TRUE(Read(bolt::testing::FileOf(etcd_.buckets), /*may_lack_checksum=*/true).ok());
   EXPECT_FALSE(remarks_.has_checksum);
   EXPECT_EQ(remarks_.users.names, (std::vector<std::string>{"root", "web"}));
   EXPECT_EQ(remarks_.roles.names, (std::vector<std::string>{"reader"}));
