@@ -147,7 +147,7 @@ Result<FileKind> DetectFileKind(const std::string& path) {
   }
   if (!std::filesystem::is_regular_file(path, error) && !offline::IsPipe(path)) {
     // A data directory that has lost its ledger still has its identity.
-    return offline::HasBackups(path) && !std::filesystem::exists(path + "/identity", error)
+    return !std::filesystem::exists(path + "/identity", error) && offline::HasBackups(path)
                ? FileKind::kBackup
                : FileKind::kUnknown;
   }

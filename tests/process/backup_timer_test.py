@@ -104,7 +104,7 @@ class BackupTimer(ProcessTest):
         done = cluster.cairn("restore", self.backups, "--out", cluster.directory / "out")
         self.assertEqual((done.code, "only the newest series" in done.err), (0, True), done)
 
-        shutil.copy(full, later)
+        later.write_bytes(cluster.cairn("backup", "-").out)
         done = cluster.cairn("verify", current)
         self.assertEqual((done.code, "several full backups" in done.err), (2, True), done)
         later.write_text("damaged")

@@ -65,15 +65,16 @@ Result<RestoreResult> RestoreCluster(const RestoreArgs& args) {
       point.ok() ? config::FindClusterFile(args.config) : point.status();
   const Result<config::Cluster> cluster =
       path.ok() ? config::LoadCluster(path.value()) : path.status();
-  const Result<chain::TrustAnchors> trust =
+  const Result<BackupTrust> trust =
       cluster.ok() ? ResolveBackupTrust(args.trust, args.config) : cluster.status();
   const Status out_status = trust.ok() ? offline::CheckOutputUnused(args.out) : trust.status();
   Result<offline::BackupFiles> files =
       out_status.ok() ? offline::OpenBackupFiles(args.files) : out_status;
   CAIRN_RETURN_IF_ERROR(files.status());
-  const chain::TrustAnchors& trusted = trust.value();
-  offline::BackupChain old_chain(std::move(files).value(), trusted,
-                                 config::ParametersOf(cluster.value()), args.is_unsigned);
+  const chain::TrustAnchors& trusted = trust->anchors;
+  offline::BackupChain old_chain(
+      std::move(files).value(), trusted, config::ParametersOf(cluster.value()),
+      {.may_end_unsigned = args.is_unsigned, .known_cluster = trust->known_cluster});
   system::ProgressLine progress_bar(system::ProgressLine::Terminal());
   const auto progress = [&](Slot slot, std::uintmax_t bytes) {
     progress_bar.Show(bytes, old_chain.bytes(), [&] {

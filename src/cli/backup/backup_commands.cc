@@ -75,15 +75,15 @@ int RunBackup(const Invocation& command, const CommandArgs& args) {
 
 int RunVerifyBackup(const Context& context, const char* command_name,
                     const VerifyBackupArgs& args) {
-  const Result<chain::TrustAnchors> trusted =
-      ResolveBackupTrust(args.trust, context.global->config);
+  const Result<BackupTrust> trusted = ResolveBackupTrust(args.trust, context.global->config);
   const Result<offline::BackupVerdict> verdict =
-      trusted.ok() ? offline::VerifyBackup(args.files, trusted.value(), args.is_unsigned)
+      trusted.ok() ? offline::VerifyBackup(args.files, trusted->anchors, args.is_unsigned,
+                                           trusted->known_cluster)
                    : trusted.status();
   if (!verdict.ok()) {
     return ReportError(context.streams, context.global->json, command_name, verdict.status());
   }
-  PrintBackupVerdict(context, verdict.value(), args.files, !trusted->cluster_key.empty());
+  PrintBackupVerdict(context, verdict.value(), args.files, !trusted->anchors.cluster_key.empty());
   return FinishOutput(context.streams, Code::kOk);
 }
 

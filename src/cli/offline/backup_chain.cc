@@ -21,16 +21,16 @@ std::string ClusterText(const chain::GenesisParameters& cluster) {
 }  // namespace
 
 BackupChain::BackupChain(BackupFiles files, chain::TrustAnchors trusted,
-                         const chain::GenesisParameters& cluster, bool may_end_unsigned)
+                         const chain::GenesisParameters& cluster, backup::SeriesOptions options)
     : files_(std::move(files)),
       trusted_(std::move(trusted)),
-      may_end_unsigned_(may_end_unsigned),
+      options_(std::move(options)),
       cluster_(cluster) {}
 
 Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Progress& progress) {
-  const auto store = [this, directory, progress](
-                         const checkpoint::IndexPtr& index,
-                         const backup::PartReader& part) -> Result<checkpoint::FileReader> {
+  options_.store = [this, directory, progress](
+                       const checkpoint::IndexPtr& index,
+                       const backup::PartReader& part) -> Result<checkpoint::FileReader> {
     Result<Base> file = StoreCheckpoint(directory, index, [&](std::size_t number) {
       progress(index->PartOffset(number), index->file_bytes());
       return part(number);
@@ -39,8 +39,7 @@ Result<OldChain::Base> BackupChain::Open(const std::string& directory, const Pro
     base_ = std::move(file).value();
     return base_->reader();
   };
-  reader_.emplace(std::move(files_.sources), trusted_,
-                  backup::SeriesOptions{store, may_end_unsigned_});
+  reader_.emplace(std::move(files_.sources), trusted_, options_);
   // The first item is always block 0 or the base.
   const Result<backup::Item> item = reader_->Next();
   CAIRN_RETURN_IF_ERROR(item.status());

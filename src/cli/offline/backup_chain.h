@@ -12,9 +12,9 @@ namespace cairn::offline {
 
 class BackupChain final : public OldChain {
  public:
-  /// The backup's nodes may differ from `cluster`'s. See backup::SeriesOptions::may_end_unsigned.
+  /// The backup's nodes may differ from `cluster`'s. Open replaces the store in `options`.
   BackupChain(BackupFiles files, chain::TrustAnchors trusted,
-              const chain::GenesisParameters& cluster, bool may_end_unsigned = false);
+              const chain::GenesisParameters& cluster, backup::SeriesOptions options = {});
 
   /// Returns kIntegrity if the backup belongs to another cluster. Can also fail like Next.
   [[nodiscard]] Result<Base> Open(const std::string& directory, const Progress& progress) override;
@@ -37,7 +37,7 @@ class BackupChain final : public OldChain {
 
   BackupFiles files_;
   chain::TrustAnchors trusted_;
-  bool may_end_unsigned_;
+  backup::SeriesOptions options_;
   chain::GenesisParameters cluster_;
   BlockPtr genesis_;
   std::optional<backup::SeriesReader> reader_;

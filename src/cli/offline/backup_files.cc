@@ -7,13 +7,12 @@
 #include <cerrno>
 #include <filesystem>
 #include <iostream>
-#include <set>
 #include <system_error>
-#include <tuple>
 #include <utility>
 
 #include "base/common/return_if_error.h"
 #include "base/system/redact_path.h"
+#include "cli/offline/backup_directory.h"
 #include "cli/offline/file_source.h"
 #include "formats/backup/frame_reader.h"
 #include "storage/files/files.h"
@@ -24,6 +23,8 @@ namespace {
 constexpr Slot kUnknownLastSlot = ~Slot{0};
 /// The subdirectory in which the cairn-backup service keeps its newest series.
 constexpr char kCurrentSeriesDir[] = "current";
+/// Covers a layout such as YEAR/MONTH/DAY/HOUR, and ends cycles of symbolic links.
+constexpr int kMaxSubdirectoryDepth = 4;
 
 /// Returns the last slot of the backup, or kUnknownLastSlot if the path is not a backup.
 Slot LastSlotOfBackup(const std::string& path) {
@@ -34,64 +35,98 @@ Slot LastSlotOfBackup(const std::string& path) {
   return start.ok() && !start->is_archive ? start->last : kUnknownLastSlot;
 }
 
-/// Returns the paths that a shell would list for *.cairn in `directory`.
-std::vector<std::string> GlobBackups(const std::filesystem::path& directory) {
-  std::vector<std::string> paths;
-  if (const auto names = storage::ListNames(directory); names.ok()) {
-    for (const std::string& name : names.value()) {
-      if (name.ends_with(".cairn") && !name.starts_with('.')) {
-        paths.push_back(directory / name);
-      }
+/// Returns kUsage if the directory, or one up to `depth` levels below, has a backup after `newest`.
+Status CheckNoLaterBackup(const BackupDirectory& directory, const SeriesFile& newest, int depth) {
+  for (const auto& [path, start] : directory.files) {
+    if (!start.is_archive && start.form_block_hash == newest.start.form_block_hash &&
+        start.last > newest.start.last) {
+      return Status::Usage(path + " has later blocks than " + newest.path +
+                           ", but is in another directory; name the files of one series");
     }
   }
-  return paths;
-}
-
-/// Appends the backups in `directory` to `paths`, ordered by their slots.
-Status AppendSeries(const std::string& directory, std::vector<std::string>* paths) {
-  std::vector<std::string> found =
-      GlobBackups(std::filesystem::path(directory) / kCurrentSeriesDir);
-  if (found.empty()) {
-    found = GlobBackups(directory);
-  } else {
-    std::cerr << "note: reading only the newest series of " << directory << ", in "
-              << kCurrentSeriesDir << "/\n";
-  }
-  std::set<std::tuple<Slot, Slot, std::string>> series;
-  bool has_full = false;
-  for (const std::string& path : found) {
-    const Result<backup::StartFrame> start = backup::ReadFileStart(MakeFileSource(path));
-    CAIRN_RETURN_IF_ERROR(start.status());
-    if (start->first == 0 && std::exchange(has_full, true)) {
-      return Status::Usage(directory + " has several full backups; name the files of one series");
-    }
-    series.emplace(start->last, start->first, path);
-  }
-  for (const auto& [last, first, path] : series) {
-    paths->push_back(path);
+  for (std::size_t i = 0; depth > 0 && i < directory.subdirectories.size(); ++i) {
+    CAIRN_RETURN_IF_ERROR(
+        CheckNoLaterBackup(ScanBackupDirectory(directory.subdirectories[i]), newest, depth - 1));
   }
   return Status::Ok();
 }
 
-/// Replaces each directory by its archive files, skipping files that add no blocks.
-Result<std::vector<std::string>> ExpandArchives(const std::vector<std::string>& named) {
+/// Returns the directory's files in reading order, without archive files that add no blocks.
+Result<std::vector<SeriesFile>> OrderSeries(const BackupDirectory& directory) {
+  std::vector<SeriesFile> series;
+  const SeriesFile* archive = nullptr;
+  const SeriesFile& first = directory.files.front();
+  for (const SeriesFile& file : directory.files) {
+    const backup::StartFrame& start = file.start;
+    if (start.first == 0 && start != first.start && !directory.has_archive) {
+      return Status::Usage("there are several full backups, " + first.path + " and " + file.path +
+                           "; name the files of one series");
+    }
+    // The reader rejects a file of another cluster. A damaged file names no cluster.
+    if (!start.is_archive || archive == nullptr || start.last > archive->start.last ||
+        (!start.name.empty() && start.form_block_hash != archive->start.form_block_hash)) {
+      series.push_back(file);
+      archive = start.is_archive ? &file : archive;
+    }
+  }
+  std::ranges::stable_sort(series, {}, [](const SeriesFile& file) {
+    return std::pair(file.start.last, file.start.is_archive);
+  });
+  return series;
+}
+
+/// Returns the series in `path`. `is_end` means that no other argument continues the series.
+Result<std::vector<SeriesFile>> ListSeries(const std::string& path, bool is_end) {
+  const BackupDirectory own = ScanBackupDirectory(path);
+  const BackupDirectory current =
+      ScanBackupDirectory(std::filesystem::path(path) / kCurrentSeriesDir);
+  const bool is_job = !own.has_archive && current.has_backups;
+  const BackupDirectory& directory = is_job ? current : own;
+  if (is_job) {
+    std::cerr << "note: reading only the newest series of " << path << ", in " << kCurrentSeriesDir
+              << "/\n";
+  }
+  CAIRN_RETURN_IF_ERROR(directory.problem);
+  if (directory.files.empty()) {
+    return Status::Usage(path +
+                         " is a directory without backups or archive files; name what `cairn "
+                         "backup` or `cairn server --archive` wrote");
+  }
+  for (const std::string& copy : directory.copies) {
+    std::cerr << "note: skipping " << copy << ", which is named like a copy of a backup\n";
+  }
+  Result<std::vector<SeriesFile>> series = OrderSeries(directory);
+  if (series.ok() && is_end) {
+    // The job's other subdirectories may hold the writes that a restore has dropped.
+    CAIRN_RETURN_IF_ERROR(CheckNoLaterBackup(own, series->back(), 0));
+    CAIRN_RETURN_IF_ERROR(CheckNoLaterBackup(directory, series->back(), kMaxSubdirectoryDepth));
+  }
+  return series;
+}
+
+/// Replaces each directory by those of its files that no other argument names.
+Result<std::vector<std::string>> ExpandDirectories(const std::vector<std::string>& named) {
   std::vector<std::string> paths;
+  std::error_code ignored;
   for (auto path = named.begin(); path != named.end(); ++path) {
-    if (std::error_code ignored; *path == "-" || !std::filesystem::is_directory(*path, ignored)) {
+    if (*path == "-" || !std::filesystem::is_directory(*path, ignored)) {
       paths.push_back(*path);
       continue;
     }
-    const Result<std::vector<ArchiveFile>> archive = ListArchive(*path);
-    CAIRN_RETURN_IF_ERROR(archive.status());
+    const Result<std::vector<SeriesFile>> series = ListSeries(*path, path + 1 == named.end());
+    CAIRN_RETURN_IF_ERROR(series.status());
     const Slot backup_last = path + 1 == named.end() ? kUnknownLastSlot : LastSlotOfBackup(path[1]);
-    Slot last = 0;
-    for (const ArchiveFile& file : archive.value()) {
-      if (file.last > last && file.last <= backup_last) {
+    Slot end = 0;
+    for (const SeriesFile& file : series.value()) {
+      const auto is_same = [&](const std::string& other) {
+        return std::filesystem::equivalent(file.path, other, ignored);
+      };
+      if (file.start.is_archive && file.start.last > backup_last) {
+        end = file.start.last;
+      } else if (std::ranges::none_of(named, is_same)) {
         paths.push_back(file.path);
-        last = file.last;
       }
     }
-    const Slot end = std::ranges::max(archive.value(), {}, &ArchiveFile::last).last;
     const auto has_the_rest = [end](const std::string& later) {
       return LastSlotOfBackup(later) >= end;
     };
@@ -129,46 +164,17 @@ Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind
                                          : std::nullopt};
 }
 
-Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory) {
-  const Result<std::vector<std::string>> names = storage::ListNames(directory);
-  if (!names.ok()) {
-    return Status::Usage(names.status().message());
-  }
-  std::vector<ArchiveFile> files;
-  for (const std::string& name : names.value()) {
-    if (const auto slots = backup::ParseArchiveName(name); slots && slots->second > 0) {
-      files.push_back({slots->first, slots->second, std::filesystem::path(directory) / name});
-    }
-  }
-  if (files.empty()) {
-    return Status::Usage(directory +
-                         " is a directory without archive files; name a file that `cairn backup` "
-                         "wrote, a directory with one series of *.cairn files, or the directory of "
-                         "`cairn server --archive`");
-  }
-  std::ranges::sort(files, {},
-                    [](const ArchiveFile& file) { return std::tuple(file.first, ~file.last); });
-  return files;
-}
-
 bool HasBackups(const std::string& directory) {
-  return !directory.empty() && (!GlobBackups(directory).empty() ||
-                                !GlobBackups(directory + "/" + kCurrentSeriesDir).empty());
+  return !directory.empty() &&
+         (ScanBackupDirectory(directory).has_backups ||
+          ScanBackupDirectory(directory + "/" + kCurrentSeriesDir).has_backups);
 }
 
 Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
   if (std::ranges::count(paths, "-") > 1) {
     return Status::Usage("standard input can be read only once; join the files with `cat`");
   }
-  std::vector<std::string> named;
-  for (const std::string& path : paths) {
-    if (path == "-" || !HasBackups(path) || ListArchive(path).ok()) {
-      named.push_back(path);
-    } else if (Status listed = AppendSeries(path, &named); !listed.ok()) {
-      return listed;
-    }
-  }
-  const Result<std::vector<std::string>> expanded = ExpandArchives(named);
+  const Result<std::vector<std::string>> expanded = ExpandDirectories(paths);
   CAIRN_RETURN_IF_ERROR(expanded.status());
   BackupFiles files;
   bool sizes_known = true;

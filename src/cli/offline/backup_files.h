@@ -31,19 +31,9 @@ struct BackupFiles {
 /// Opens the files in order; "-" is standard input. A file stays open from its first read until all
 /// copies of its source are destroyed. Returns kUsage if a path is missing or unreadable.
 ///
-/// A directory expands to its archive files. If the next path is a backup, archive files that end
-/// after it are skipped, with a note on stderr unless a later path covers them. A directory without
-/// archive files expands to the backups in its subdirectory current/, or else to its own backups;
-/// if it has none, the result is kUsage.
+/// A directory expands to its backups and archive files (backup_directory.h), or to those in its
+/// subdirectory current/. It fails if that may omit later writes. If the next path is a backup,
+/// archive files that end after it are skipped, with a note on stderr unless a later path covers them.
 [[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
-
-struct ArchiveFile {
-  Slot first = 0;
-  Slot last = 0;
-  std::string path = {};
-};
-/// Lists the archive files by the slots in their names: ascending by first slot, longest first.
-/// Returns kUsage if there are none.
-[[nodiscard]] Result<std::vector<ArchiveFile>> ListArchive(const std::string& directory);
 
 }  // namespace cairn::offline

@@ -95,15 +95,17 @@ class BackupReplay {
 }  // namespace
 
 Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
-                                   const chain::TrustAnchors& trusted, bool may_end_unsigned) {
+                                   const chain::TrustAnchors& trusted, bool may_end_unsigned,
+                                   std::optional<Hash> known_cluster) {
   Result<BackupFiles> files = OpenBackupFiles(paths);
   CAIRN_RETURN_IF_ERROR(files.status());
   system::ProgressLine progress(system::ProgressLine::Terminal());
   const std::uint64_t bytes = files->bytes;
   BackupReplay replay(bytes, &progress);
   // A copy of a source would keep its file open.
-  backup::SeriesReader reader(std::move(files).value().sources, trusted,
-                              {std::bind_front(&BackupReplay::Store, &replay), may_end_unsigned});
+  backup::SeriesReader reader(
+      std::move(files).value().sources, trusted,
+      {std::bind_front(&BackupReplay::Store, &replay), may_end_unsigned, known_cluster});
   const backup::Summary& read = reader.summary();
   for (;;) {
     const Result<backup::Item> item = reader.Next();

@@ -1,6 +1,7 @@
 #pragma once
 // Verifies and replays a series of backup files, for `cairn verify` and `cairn backup verify`.
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@ struct BackupVerdict {
 /// backup on disk (scratch_state.h). Writes progress and notes to stderr.
 [[nodiscard]] Result<BackupVerdict> VerifyBackup(const std::vector<std::string>& paths,
                                                  const chain::TrustAnchors& trusted,
-                                                 bool may_end_unsigned = false);
+                                                 bool may_end_unsigned = false,
+                                                 std::optional<Hash> known_cluster = {});
 
 }  // namespace cairn::offline

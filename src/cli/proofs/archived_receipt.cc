@@ -9,6 +9,7 @@
 #include "base/common/return_if_error.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
+#include "cli/offline/backup_directory.h"
 #include "cli/offline/backup_files.h"
 #include "core/chain/proof_maker.h"
 #include "formats/backup/frame_contents.h"
@@ -39,12 +40,12 @@ bool MayWriteValue(const Request& request, const std::string& key, const std::st
   return transaction.ok() && MayWriteValue(transaction.value(), key, value);
 }
 
-Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) {
+Result<BlockPtr> ReadArchivedBlock(const offline::SeriesFile& file, Slot slot) {
   const Result<offline::BackupFiles> files = offline::OpenBackupFiles({file.path});
   CAIRN_RETURN_IF_ERROR(files.status());
   backup::FrameReader frames(files->sources.front());
   system::ProgressLine progress(system::ProgressLine::Terminal());
-  for (Slot next = file.first;;) {
+  for (Slot next = file.start.first;;) {
     const Result<std::optional<backup::Frame>> frame = frames.Next();
     CAIRN_RETURN_IF_ERROR(frame.status());
     if (!frame.value()) {
@@ -57,11 +58,12 @@ Result<BlockPtr> ReadArchivedBlock(const offline::ArchiveFile& file, Slot slot) 
       }
       return block.ok() ? block : frames.WithLocation(block.status());
     }
-    progress.Show(next - file.first, slot + 1 - file.first, [&] { return "reads " + file.path; });
+    progress.Show(next - file.start.first, slot + 1 - file.start.first,
+                  [&] { return "reads " + file.path; });
   }
   return Status::Integrity(
       file.path +
-      " does not contain the blocks that its name indicates; use the archive of another node");
+      " does not contain the blocks that it announces; use the archive of another node");
 }
 
 }  // namespace
@@ -99,14 +101,20 @@ Result<client::HeadStore::CheckedProof> ReceiptFromArchive(client::Client* clien
     call.slot = entry.range.entries.front().slot;
     value = entry.range.entries.front().value;
   }
-  const Result<std::vector<offline::ArchiveFile>> archive = offline::ListArchive(directory);
-  CAIRN_RETURN_IF_ERROR(archive.status());
+  const offline::BackupDirectory archive = offline::ScanBackupDirectory(directory);
+  if (!archive.has_archive) {
+    return Status::Usage(
+        archive.problem.ok()
+            ? directory + " has no archive files; name the directory of `cairn server --archive`"
+            : archive.problem.message());
+  }
   Result<client::HeadStore::CheckedProof> checked = Status(
       Code::kCompacted, "no file in " + directory + " has the block at slot " +
                             std::to_string(call.slot) + "; name the archive of another node");
   // Several files may have the slot, such as those of other nodes or from before a restore.
-  for (const offline::ArchiveFile& file : archive.value()) {
-    if (checked.ok() || call.slot < file.first || call.slot > file.last) {
+  for (const offline::SeriesFile& file : archive.files) {
+    if (checked.ok() || !file.start.is_archive || call.slot < file.start.first ||
+        call.slot > file.start.last) {
       continue;
     }
     const Result<BlockPtr> block = ReadArchivedBlock(file, call.slot);

@@ -155,26 +155,26 @@ Result<chain::TrustAnchors> ResolveTrust(const TrustArgs& args) {
              : Result<chain::TrustAnchors>(std::move(trusted));
 }
 
-Result<chain::TrustAnchors> ResolveBackupTrust(const TrustArgs& args, const std::string& config) {
+Result<BackupTrust> ResolveBackupTrust(const TrustArgs& args, const std::string& config) {
   Result<chain::TrustAnchors> given = ParseTrust(args);
-  const Result<config::Cluster> cluster = FindCluster(config);
-  if (!given.ok() || !given->cluster_key.empty() || !cluster.ok()) {
-    return given;
-  }
+  CAIRN_RETURN_IF_ERROR(given.status());
   chain::TrustAnchors trusted = std::move(given).value();
-  trusted.cluster_key = cluster->cluster_key;
-  if (!trusted.cluster_key.empty()) {
-    return trusted;
+  const Result<config::Cluster> cluster = FindCluster(config);
+  if (trusted.cluster_key.empty() && cluster.ok()) {
+    trusted.cluster_key = cluster->cluster_key;
   }
-  const client::ClusterPin known(cluster.value(), client::StateDirectory("clusters"));
+  if (!trusted.cluster_key.empty() || !cluster.ok()) {
+    return BackupTrust{trusted};
+  }
+  const client::ClusterPin pin(cluster.value(), client::StateDirectory("clusters"));
   const client::HeadStore saved_heads(client::StateDirectory("heads"));
-  const auto earlier = known.Load() ? std::nullopt : known.LoadEarlier();
-  const Result<std::string> key =
-      saved_heads.LoadClusterKey(earlier ? earlier->formed : known.Load());
+  const auto earlier = pin.Load() ? std::nullopt : pin.LoadEarlier();
+  const std::optional<Hash> known = earlier ? earlier->formed : pin.Load();
+  const Result<std::string> key = saved_heads.LoadClusterKey(known);
   trusted.cluster_key = key.ok() ? key.value() : "";
-  const Status status =
-      trusted.cluster_key.empty() ? key.status() : saved_heads.AddRecoveries(&trusted);
-  return status.ok() ? Result<chain::TrustAnchors>(std::move(trusted)) : status;
+  CAIRN_RETURN_IF_ERROR(trusted.cluster_key.empty() ? key.status()
+                                                    : saved_heads.AddRecoveries(&trusted));
+  return BackupTrust{trusted, known};
 }
 
 Result<std::string> ReadSignedText(const std::string& path, std::size_t max_bytes) {

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,10 +30,15 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args);
                                                      bool is_offline = false);
 /// Like an offline ParseTrust, but defaults to the cluster file's key. Returns kUsage without one.
 [[nodiscard]] Result<chain::TrustAnchors> ResolveTrust(const TrustArgs& args);
-/// Returns the given key, else the cluster file's, else the key and recoveries that this client has
-/// saved for that cluster. The key may be empty. `config` is the value of --config.
-[[nodiscard]] Result<chain::TrustAnchors> ResolveBackupTrust(const TrustArgs& args,
-                                                             const std::string& config);
+
+struct BackupTrust {
+  chain::TrustAnchors anchors;
+  std::optional<Hash> known_cluster = {};  ///< See backup::SeriesOptions.
+};
+/// Returns the given key, else the cluster file's, else all that this client remembers of that
+/// file's cluster. The key may be empty. `config` is the value of --config.
+[[nodiscard]] Result<BackupTrust> ResolveBackupTrust(const TrustArgs& args,
+                                                     const std::string& config);
 
 struct ProofFile {
   chain::Proof proof;

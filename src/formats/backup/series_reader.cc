@@ -296,14 +296,20 @@ class SeriesReader::Impl {
   }
 
   [[nodiscard]] Status CheckKey() const {
-    return trusted_.cluster_key.empty() || cluster_key_.empty() ||
-                   cluster_key_ == trusted_.cluster_key
-               ? Status::Ok()
-               : MismatchError(
-                     "is of another cluster: its key is " + cluster_key_ + ", not " +
-                     trusted_.cluster_key +
-                     ", which you have given or this client remembers; check the file, or pass "
-                     "the key of the cluster that you mean as --cluster-key");
+    const std::string& key = trusted_.cluster_key;
+    const Hash& found = summary_.form_block_hash;
+    if (cluster_key_.empty() ||
+        (key.empty() ? options_.known_cluster.value_or(found) == found : cluster_key_ == key)) {
+      return Status::Ok();
+    }
+    return MismatchError(
+        key.empty()
+            ? "is of another cluster than the one that this client has reached through its cluster "
+              "file; check the file. If you mean that other cluster, pass --cluster-key " +
+                  cluster_key_
+            : "is of another cluster: its key is " + cluster_key_ + ", not " + key +
+                  ", which you have given or this client remembers; check the file, or pass "
+                  "the key of the cluster that you mean as --cluster-key");
   }
 
   [[nodiscard]] Status CheckComplete() const {

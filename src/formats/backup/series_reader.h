@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -50,6 +51,8 @@ using BaseStore = std::function<Result<checkpoint::FileReader>(const checkpoint:
 struct SeriesOptions {
   BaseStore store = StoreInMemory;  ///< Stores the base of the first file.
   bool may_end_unsigned = false;    ///< The series may end with archive files.
+  /// The hash of block 1 of the user's cluster. It applies only if no cluster key is trusted.
+  std::optional<Hash> known_cluster = {};
 };
 
 /// What has been read so far.

@@ -33,7 +33,7 @@ TEST(BackupFilesTest, ADirectoryStandsForItsArchiveFilesUpToTheNextBackup) {
     }
     return all;
   };
-  EXPECT_EQ(names({dir.path()}), "/0-9.cairn/10-12.cairn/13-100.cairn");
+  EXPECT_EQ(names({dir.path()}), "/0-9.cairn/10-12.cairn/full/13-100.cairn");
   EXPECT_EQ(names({dir.path(), dir.Sub("full")}), "/0-9.cairn/10-12.cairn/full");
 }
 
