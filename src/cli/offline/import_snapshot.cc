@@ -50,14 +50,6 @@ Result<Hash> EtcdSnapshotSource::HashExtent(bolt::Extent extent, bool report_pro
 Status EtcdSnapshotSource::VerifyChecksum() {
   const std::uint64_t rest = bytes() % kSnapshotSectorBytes;
   remarks_.has_checksum = rest == kSnapshotChecksumBytes;
-  if (rest == 0 && !may_lack_checksum_) {
-    return Status::Integrity(file_.input().name +
-                             " has no checksum: it is cut off, or is a member's own "
-                             "member/snap/db, which lacks the last "
-                             "writes unless etcd was stopped cleanly. Start etcd, and import what "
-                             "`etcdctl snapshot save` "
-                             "writes, or pass --skip-hash-check to import the file as it is");
-  }
   if (!remarks_.has_checksum) {
     return rest == 0
                ? Status::Ok()
@@ -89,6 +81,15 @@ Result<Revision> EtcdSnapshotSource::Begin() {
     return Status::Usage(file_.input().name +
                          " is a database of bbolt, but not that of etcd: it lacks the bucket `key` "
                          "or `meta`. Name a file that `etcdctl snapshot save` wrote.");
+  }
+  // This check is the last, so that it recommends the option only for an intact file of etcd.
+  if (status.ok() && !remarks_.has_checksum && !may_lack_checksum_) {
+    return Status::Integrity(file_.input().name +
+                             " has no checksum: it is cut off, or is a member's own "
+                             "member/snap/db, which lacks the last "
+                             "writes unless etcd was stopped cleanly. Start etcd, and import what "
+                             "`etcdctl snapshot save` "
+                             "writes, or pass --skip-hash-check to import the file as it is");
   }
   next_row_ = std::string(1, kLeaseIndexPrefix);
   return status.ok() ? Result<Revision>(revision_) : status;

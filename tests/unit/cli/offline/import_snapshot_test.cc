@@ -136,7 +136,8 @@ TEST_F(ImportSnapshotTest, AChangedByteOrAWrongEndIsRefused) {
 TEST_F(ImportSnapshotTest, AnotherProgramsDatabaseIsRefused) {
   EXPECT_PRED2(Says, Read(bolt::testing::FileOf({{"logs", {}}})).status().message(),
                "not that of etcd");
-  EXPECT_EQ(OpenImportInput("/", nullptr).status().code(), Code::kUsage);
+  EXPECT_EQ(OpenImportInput("/", /*may_lack_checksum=*/false, nullptr).status().code(),
+            Code::kUsage);
 }
 
 }  // namespace
