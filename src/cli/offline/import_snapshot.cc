@@ -82,6 +82,15 @@ Result<Revision> EtcdSnapshotSource::Begin() {
                          " is a database of bbolt, but not that of etcd: it lacks the bucket `key` "
                          "or `meta`. Name a file that `etcdctl snapshot save` wrote.");
   }
+  // This check is the last, so that it recommends the option only for an intact file of etcd.
+  if (status.ok() && !remarks_.has_checksum && !may_lack_checksum_) {
+    return Status::Integrity(file_.input().name +
+                             " has no checksum: it is cut off, or is a member's own "
+                             "member/snap/db, which lacks the last "
+                             "writes unless etcd was stopped cleanly. Start etcd, and import what "
+                             "`etcdctl snapshot save` "
+                             "writes, or pass --skip-hash-check to import the file as it is");
+  }
   next_row_ = std::string(1, kLeaseIndexPrefix);
   return status.ok() ? Result<Revision>(revision_) : status;
 }
