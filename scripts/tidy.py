@@ -9,6 +9,7 @@ What is checked:
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
+  outputs    commands create and replace files only through src/cli/output_file.h
   files      a file of more than 600 lines gets a warning
   tests      each planted bug fits the code, and pages name only tests that exist
 """
@@ -79,6 +80,20 @@ PACKAGES = (
     ("CLI11", re.compile(r"CLI/"), ("src/cli",), None),
     ("nlohmann-json", re.compile(r"nlohmann/"), ("src/base/text",), 1),
 )
+
+# These calls can create, overwrite or replace a file. SaveKeyFile is missing: it only ever creates.
+WRITES_FILE = re.compile(
+    r"\b(o?fstream [a-z_]+|o?fstream ?[({]|O_CREAT|O_TRUNC|O_WRONLY|O_RDWR|AtomicFileWriter"
+    r"|(fopen|freopen|creat|rename\w*|copy_file|(filesystem|fs)::copy|f?truncate|resize_file|CutFile"
+    r"|MoveDurably|(Create|Replace|Save)(Text)?File)\()")
+# Besides the one writer of outputs, these files write only cairn's own state, in folders that it
+# has created or at paths that no command line names.
+FILE_WRITERS = tuple("src/cli/" + name for name in (
+    "output_file.", "server/log.cc", "server/service_manager.cc",
+    "offline/new_cluster.cc", "offline/new_directories.cc", "offline/output_directory.cc",
+    "dev/background.cc", "dev/dev_file.cc", "dev/dev_members.cc", "dev/dev_nodes.cc",
+    "dev/dev_page_server.cc", "crashtest/crash_report.cc", "crashtest/crash_run.cc",
+    "crashtest/etcd_forwarder.cc", "crashtest/point_runner.cc", "crashtest/test_cluster.h"))
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 TEST = re.compile(r"^\s*(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+)\s*(?:,\s*(\w+))?")
@@ -188,6 +203,13 @@ def check_includes(root):
                 yield path, number, f"{folder_of(path)} is pure and must not include {include}"
 
 
+def check_outputs(root):
+    for path in files_below(root, ("src/cli",), SOURCES):
+        for number, line in enumerate(lines_of(root, path), 1):
+            if not path.startswith(FILE_WRITERS) and WRITES_FILE.search(line.split("//")[0]):
+                yield path, number, "this may destroy a user's file: use cli/output_file.h"
+
+
 def check_lengths(root):
     tops = ("src", "storage", "proto", "tests", "scripts")
     for path in files_below(root, tops, COUNTED):
@@ -262,7 +284,8 @@ def check_top_level(root):
             yield name, 1, f"the top level has only {', '.join(TOP_LEVEL)} and dot-files: move this"
 
 
-CHECKS = (check_includes, check_rings, check_mutants, check_named_tests, check_top_level)
+CHECKS = (check_includes, check_rings, check_outputs, check_mutants, check_named_tests,
+          check_top_level)
 
 
 def breaches_of(root):

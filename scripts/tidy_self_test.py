@@ -26,6 +26,7 @@ GOOD = {
     "src/core/kv/a.h": HEAD + '#include "core/kv/x.h"\n',
     "src/base/text/json.h": HEAD + "#include <nlohmann/json.hpp>\n",
     "src/cli/console.h": HEAD + '#include "cli/terminal/editor.h"\n',
+    "src/cli/output_file.cc": "AtomicFileWriter::Create(path);\n",
     "src/cli/main.cc": '#include "cli/console.h"\n#include <CLI/CLI.hpp>\n',
 }
 
@@ -48,6 +49,9 @@ BAD = (
     ("socket in pure code", "src/core/replica/x.h", HEAD + "#include <sys/socket.h>\n", 3, "is pure"),
     ("dice in pure code", "src/core/chain/x.h", HEAD + "#include <random>\n", 3, "is pure"),
     ("log in pure code", "src/base/common/x.h", HEAD + "#include <iostream>\n", 3, "is pure"),
+    ("stream in a command", "src/cli/x.cc", "std::ofstream file(path);\n", 1, "output_file.h"),
+    ("open in a command", "src/cli/x.cc", "::open(path, O_CREAT);\n", 1, "output_file.h"),
+    ("replacement in a command", "src/cli/x.cc", "SaveTextFile(path, text);\n", 1, "output_file.h"),
     ("stale mutant", "tests/sim/mutants/x.patch",
      "R1\n--- a/src/core/kv/a.h\n+++ b/src/core/kv/a.h\n@@ -1 +1 @@\n-gone\n+new\n", 7, "does not fit"),
     ("test that is gone", "docs/internals/failures.md", "`FatalTest`\n`GoneTest`\n", 2, "no test GoneTest"),

@@ -153,10 +153,15 @@ Result<std::unique_ptr<DevRegistration>> DevRegistration::Claim(const RunningDev
                                "`, or name another folder")
                : failure(errno);
   }
+  // A power loss can leave the file empty, or fill it with zeros.
+  if (const Result<std::string> old = system::ReadAll(file, kMaxDevLockBytes);
+      old.ok() && old->find_first_not_of('\0') != std::string::npos &&
+      !old->starts_with(kLocalDevLine) && !old->starts_with(kSharedDevLine)) {
+    return Status::Usage(path + " is not a file of `cairn dev`; name another folder, or remove it");
+  }
   const std::string text =
       std::string(dev.is_local ? kLocalDevLine : kSharedDevLine) + dev.started_in;
-  if (::ftruncate(file, 0) != 0 ||
-      ::write(file, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
+  if (::ftruncate(file, 0) != 0 || system::WriteAt(file, text, 0) != 0) {
     return failure(errno);
   }
   registration->link_ = CreateDevLink(dev.folder);

@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/common/return_if_error.h"
+
 namespace cairn::storage {
 namespace {
 
@@ -66,8 +68,9 @@ Status TempFileError(std::string_view what, const std::string& path, int error =
 
 }  // namespace
 
-Result<std::unique_ptr<AtomicFileWriter>> AtomicFileWriter::Create(const std::string& path) {
-  const std::string temp_path = path + ".new";
+Result<std::unique_ptr<AtomicFileWriter>> AtomicFileWriter::Create(const std::string& path,
+                                                                   const std::string& temp_path,
+                                                                   mode_t mode) {
   const Status busy = Status::Other("another process is writing " + temp_path +
                                     "; wait for it, or name another file");
   // A stale file is not reused, because other users may be able to read it.
@@ -85,11 +88,12 @@ Result<std::unique_ptr<AtomicFileWriter>> AtomicFileWriter::Create(const std::st
   if (!LockTempFile(file, temp_path)) {
     return busy;
   }
-  return std::unique_ptr<AtomicFileWriter>(new AtomicFileWriter(path, std::move(file)));
+  (void)::fchmod(file.get(), mode);  // Some file systems have no modes.
+  return std::unique_ptr<AtomicFileWriter>(new AtomicFileWriter(path, temp_path, std::move(file)));
 }
 
-AtomicFileWriter::AtomicFileWriter(std::string path, FileDescriptor file)
-    : path_(std::move(path)), temp_path_(path_ + ".new"), file_(std::move(file)) {}
+AtomicFileWriter::AtomicFileWriter(std::string path, std::string temp_path, FileDescriptor file)
+    : path_(std::move(path)), temp_path_(std::move(temp_path)), file_(std::move(file)) {}
 
 void AtomicFileWriter::RemoveOnSignal() {
   temp_path_to_remove = temp_path_.c_str();
@@ -122,7 +126,7 @@ Status AtomicFileWriter::Append(std::string_view bytes) {
   return Status::Ok();
 }
 
-Status AtomicFileWriter::Publish() {
+Status AtomicFileWriter::Publish(const std::function<Status()>& approve) {
   if (::fsync(file_.get()) != 0) {
     return TempFileError("sync", temp_path_);
   }
@@ -131,6 +135,7 @@ Status AtomicFileWriter::Publish() {
   if (!IsFileAtPath(file_, temp_path_)) {
     return Status::Other("another process has removed or replaced " + temp_path_ + "; try again");
   }
+  CAIRN_RETURN_IF_ERROR(approve ? approve() : Status::Ok());
   if (std::rename(temp_path_.c_str(), path_.c_str()) != 0) {
     return TempFileError("rename", temp_path_);
   }

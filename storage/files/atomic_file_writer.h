@@ -4,7 +4,10 @@
 //
 // The destructor removes an unpublished PATH.new. The next writer replaces one left by a crash.
 
+#include <sys/types.h>
+
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -17,7 +20,13 @@ namespace cairn::storage {
 class AtomicFileWriter {
  public:
   /// Creates and locks PATH.new. Returns kOther if that fails or another process is writing it.
-  static Result<std::unique_ptr<AtomicFileWriter>> Create(const std::string& path);
+  static Result<std::unique_ptr<AtomicFileWriter>> Create(const std::string& path) {
+    return Create(path, path + ".new", 0600);
+  }
+  /// Uses `temp_path` instead of PATH.new, and `mode` regardless of the umask.
+  static Result<std::unique_ptr<AtomicFileWriter>> Create(const std::string& path,
+                                                          const std::string& temp_path,
+                                                          mode_t mode);
   ~AtomicFileWriter();
   AtomicFileWriter(const AtomicFileWriter&) = delete;
   AtomicFileWriter& operator=(const AtomicFileWriter&) = delete;
@@ -26,11 +35,12 @@ class AtomicFileWriter {
   /// already handled or ignored. Meant for commands; only one writer at a time may use it.
   void RemoveOnSignal();
   Status Append(std::string_view bytes);
-  /// Syncs the file and renames it to PATH. On success the file is durable.
-  Status Publish();
+  /// Syncs the file and renames it to PATH, unless `approve` then returns an error. On success the
+  /// file is durable.
+  Status Publish(const std::function<Status()>& approve = {});
 
  private:
-  AtomicFileWriter(std::string path, FileDescriptor file);
+  AtomicFileWriter(std::string path, std::string temp_path, FileDescriptor file);
 
   std::string path_;
   std::string temp_path_;

@@ -99,14 +99,15 @@ class Backup(SharedClusterTest):
             ([later, "--after", later], 2, "a restore needs that file"),
             ([self.file, "--after", later], 2, "a restore needs that file"),
             ([middle, "--after", newest], 2, "a restore needs that file"),
-            ([self.folder / "newest", "--after", newest], 2, "newest.new is in the way"),
-            ([self.folder / "letter"], 2, "letter.new is in the way"),
             ([self.folder / "new", "--after", notes], 6, "does not begin like a backup"),
             ([self.folder / "no/folder"], 1, "Make its directory"),
             ([], 2, "cairn backup FILE"),
         ):
             self.assertRefused(self.cluster.cairn("backup", *words), code, reason)
         self.assertEqual({path: path.read_bytes() for path in self.folder.iterdir()}, before)
+        backup(self.cluster, self.folder / "newest", "--after", newest)
+        backup(self.cluster, self.folder / "letter")
+        self.assertEqual({path: path.read_bytes() for path in before}, before)
 
     def test_a_full_disk_leaves_the_older_backup(self):
         backup(self.cluster, self.file)

@@ -72,8 +72,8 @@ class PrunedBackup(PrunedCase, ProcessTest):
             self.stage.prune()
             self.fails(2, "has blocks that the cluster has pruned", "backup", path)
             self.assertEqual(path.read_bytes(), before)
-        self.ok("retain", "30d")  # A job must keep working while a policy prunes.
-        self.back_up("full")
+        self.ok("retain", "30d")
+        self.fails(2, "has blocks that the cluster has pruned", "backup", full)
 
     def test_a_refreshed_receipt_leaves_a_copy_with_the_signatures_of_witnesses(self):
         receipt, lines = self.cluster.directory / "receipt", self.cluster.directory / "lines"

@@ -150,7 +150,7 @@ class Replay(ProcessTest):
         cluster = self.make_cluster(1).form()
         file = cluster.directory / "crash.html"
         for words, message in (
-            (["--html", str(file / "x")], "can't write"),
+            (["--html", str(file / "x")], "Make its directory"),
             (["--html", str(file), "peers"], "no KINDS"),
             (["--html", str(file), "--nodes", "2"], "no node 2"),
         ):

@@ -17,6 +17,7 @@
 #include "cli/admin/admin_commands.h"
 #include "cli/dev/dev_file.h"
 #include "cli/offline/new_cluster_text.h"
+#include "cli/output_file.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
@@ -168,14 +169,8 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* created) {
       std::string(config::kInitMarker) + " You may edit it; every machine needs the same file.\n" +
       config::FormatCluster(plan.cluster, {.entries = config::ToMemberEntries(plan.cluster)}, "");
   // The file is world-readable: it holds no secret, and the service runs as another user.
-  const system::FileError error = system::CreateFile(path, text, mode_t{0644});
-  if (error.step == system::FileError::Step::kCreate) {
-    return storage::SystemError("create", path, error.error_number);
-  }
+  CAIRN_RETURN_IF_ERROR(WriteOutput(path, {.name = "a cluster file", .mode = 0644}, text));
   created->push_back(path);
-  CAIRN_RETURN_IF_ERROR(error.error_number == 0
-                            ? storage::SyncDirectory(plan.folder)
-                            : storage::SystemError(error.action, path, error.error_number));
   return config::LoadCluster(path).status();
 }
 

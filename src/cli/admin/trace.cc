@@ -3,10 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
-#include <fstream>
 #include <iostream>
 #include <limits>
 #include <memory>
@@ -19,6 +16,7 @@
 #include "cli/admin/trace_recording.h"
 #include "cli/command.h"
 #include "cli/locks/interrupt.h"
+#include "cli/output_file.h"
 #include "cli/render/colours.h"
 #include "client/membership_view.h"
 #include "client/trace_feed.h"
@@ -33,6 +31,14 @@ constexpr Micros kMaxTraceHold = 200'000;
 constexpr Micros kFirstReplyTimeout = 500'000;
 /// How long a recording continues after Ctrl-C.
 constexpr Micros kTraceDrainTime = 300'000;
+
+/// `html` is any recording. The result refers to it.
+OutputKind RecordingKind(std::string_view html) {
+  return {.name = "a recording of `cairn trace`",
+          .magic = html.substr(0, html.find("/title>")),
+          .mode = std::nullopt,
+          .allows_stream = true};
+}
 
 bool HasColour(const Streams& streams) {
   return streams.out == &std::cout && ::isatty(STDOUT_FILENO) == 1 &&
@@ -51,7 +57,6 @@ class TraceRunner {
  private:
   using FeedEvent = client::TraceFeed::Update;
   void OnFeedEvent(const FeedEvent& event);
-  Status OpenHtml(std::ios::openmode mode, std::ofstream* file) const;
   Status SaveRecording();
   void PrintRespondingNodes();
   void Print(const std::vector<TraceLine>& lines);
@@ -111,20 +116,7 @@ Status TraceRunner::Prepare(const TraceArgs& args, const GlobalOptions& global) 
   }
   recording_.emplace(cluster_, nodes_);
   CatchInterrupts();
-  // Fail early if the file is not writable. An existing file keeps its content until the end.
-  const bool exists = ::access(html_path_.c_str(), F_OK) == 0;
-  std::ofstream file;
-  Status opened = OpenHtml(std::ios::app, &file);
-  if (opened.ok() && !exists) {
-    ::unlink(html_path_.c_str());
-  }
-  return opened;
-}
-
-Status TraceRunner::OpenHtml(std::ios::openmode mode, std::ofstream* file) const {
-  file->open(html_path_, mode);
-  return *file ? Status::Ok()
-               : Status::Usage("can't write " + html_path_ + ": " + std::strerror(errno));
+  return CheckOutput(html_path_, RecordingKind(recording_->Html()));
 }
 
 Status TraceRunner::SaveRecording() {
@@ -136,11 +128,8 @@ Status TraceRunner::SaveRecording() {
     }
   }
   recording_->ReadDirectories();
-  std::ofstream file;
-  CAIRN_RETURN_IF_ERROR(OpenHtml(std::ios::trunc, &file));
-  if (!(file << recording_->Html()).flush()) {
-    return Status::Other("can't write " + html_path_ + ": " + std::strerror(errno));
-  }
+  const std::string html = recording_->Html();
+  CAIRN_RETURN_IF_ERROR(WriteOutput(html_path_, RecordingKind(html), html));
   *streams_.err << (recording_->size() < TraceRecording::kMaxEvents ? ""
                                                                     : "the recording is full; ")
                 << "saved " << recording_->size() << " events in " << html_path_

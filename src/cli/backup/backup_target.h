@@ -1,29 +1,33 @@
 #pragma once
-// Decides whether a new backup may overwrite a file. Neither a typo nor a job that keeps running
-// after a disaster may destroy a file that the new backup does not supersede.
+// Decides whether a new backup may overwrite an older one. A job that keeps running after a restore
+// or after `cairn prune` must not destroy the only copy of the blocks that the cluster has lost.
 
 #include <optional>
 #include <string>
 
+#include "cli/backup/backup_nodes.h"
+#include "cli/output_file.h"
+#include "client/proof_client.h"
 #include "formats/backup/format.h"
 
 namespace cairn::cli {
 
 struct BackupTarget {
-  std::string path = {};  ///< If the given name is a symbolic link, the file that it points to.
-  /// The first frame of the backup that exists at `path`, if that frame is readable.
-  std::optional<backup::StartFrame> existing = {};
-  Slot existing_base = 0;  ///< The slot of that backup's base; 0 if it has none.
+  OutputFile file;
+  // The remaining fields describe the backup that the file holds now, as far as it is readable.
+  std::optional<backup::StartFrame> start = {};
+  Slot base = 0;
+  std::optional<chain::Proof> proof = {};  ///< The proof of its last block.
 };
 
-/// Inspects `file`. Returns kUsage if it or `file`.new exists and is not a backup, or is `after`,
+/// Returns the errors of OutputFile::Create, and kUsage if `file` is an archive file or is `after`,
 /// the file that the new backup continues.
-[[nodiscard]] Result<BackupTarget> ResolveBackupTarget(const std::string& file,
-                                                       const std::string& after);
-/// Returns kUsage if the existing backup belongs to another cluster, or if it ends after or begins
-/// before `next`.
-[[nodiscard]] Status CheckReplaceable(const BackupTarget& target, const backup::StartFrame& next);
-/// Returns kUsage if the existing backup has blocks that a new one with this base would lack.
-[[nodiscard]] Status CheckKeepsPrunedBlocks(const BackupTarget& target, Slot base);
+[[nodiscard]] Result<BackupTarget> OpenBackupTarget(const std::string& file,
+                                                    const std::string& after);
+/// Returns kUsage if the old backup has blocks that the backup `next` would lack, unless the
+/// retention policy has given them up.
+[[nodiscard]] Status CheckReplaceable(const BackupTarget& old, const backup::StartFrame& next,
+                                      const BackupNodes& nodes, const chain::VerifiedProof& head,
+                                      client::Client* client, client::ProofClient* proofs);
 
 }  // namespace cairn::cli

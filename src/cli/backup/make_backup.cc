@@ -4,7 +4,7 @@
 
 #include <cerrno>
 #include <iostream>
-#include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/common/return_if_error.h"
@@ -21,7 +21,6 @@
 #include "formats/backup/file_writer.h"
 #include "formats/backup/frame_contents.h"
 #include "formats/backup/frame_reader.h"
-#include "storage/files/atomic_file_writer.h"
 
 namespace cairn::cli {
 namespace {
@@ -108,6 +107,7 @@ Status SetBackupHead(client::Client* client, Result<client::HeadStore::CheckedPr
 }
 
 Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& options,
+                             const std::optional<BackupTarget>& target,
                              system::ProgressLine* progress) {
   client::Client* const client = command.client;
   const Result<backup::FileEnd> previous =
@@ -142,6 +142,13 @@ Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& opt
       return Status::Unavailable("the nodes kept pruning blocks during the backup; try again");
     }
     CAIRN_RETURN_IF_ERROR(SetBackupHead(client, proofs.GetHeadSince(seen + 1, 0), &job));
+  }
+  if (const Status status = target ? CheckReplaceable(*target, job.start, job.nodes,
+                                                      job.head.verified, client, &proofs)
+                                   : Status::Ok();
+      !status.ok()) {
+    AbortBackup(client, job.nodes);
+    return status;
   }
   return job;
 }
@@ -229,33 +236,25 @@ Status SyncOutput(const Streams& streams) {
 }
 
 Result<BackupJob> TakeBackup(const Invocation& command, const BackupOptions& options) {
-  std::unique_ptr<storage::AtomicFileWriter> draft;
-  const Result<BackupTarget> target =
-      options.file == "-" ? BackupTarget{} : ResolveBackupTarget(options.file, options.after);
+  std::optional<BackupTarget> target;
   if (options.file != "-") {
-    auto begun = target.ok() ? storage::AtomicFileWriter::Create(target->path) : target.status();
-    CAIRN_RETURN_IF_ERROR(begun.status());
-    draft = std::move(begun).value();
-    draft->RemoveOnSignal();
+    Result<BackupTarget> opened = OpenBackupTarget(options.file, options.after);
+    CAIRN_RETURN_IF_ERROR(opened.status());
+    target = std::move(opened).value();
   } else if (command.streams.to_terminal) {
     return Status::Usage(
         "standard output is a terminal, and a backup is binary data; name a file, or redirect the "
         "output");
   }
   system::ProgressLine progress(system::ProgressLine::Terminal());
-  Result<BackupJob> planned = PlanBackup(command, options, &progress);
+  Result<BackupJob> planned = PlanBackup(command, options, target, &progress);
   CAIRN_RETURN_IF_ERROR(planned.status());
   BackupJob job = std::move(planned).value();
   const auto sink = [&](std::string_view bytes) {
-    return draft ? draft->Append(bytes) : WriteToOutput(command.streams, bytes);
+    return target ? target->file.Append(bytes) : WriteToOutput(command.streams, bytes);
   };
-  Status status = CheckReplaceable(target.value(), job.start);
-  // A retention policy gives up old blocks by design, and a job that reuses a name must go on.
-  if (status.ok() && job.nodes.policy.kind == RetentionPolicy::Kind::kAll) {
-    status = CheckKeepsPrunedBlocks(target.value(), job.nodes.base.slot);
-  }
-  status = status.ok() ? WriteBackup(command.client, options.after, sink, &progress, &job) : status;
-  status = !status.ok() ? status : draft ? draft->Publish() : SyncOutput(command.streams);
+  Status status = WriteBackup(command.client, options.after, sink, &progress, &job);
+  status = !status.ok() ? status : target ? target->file.Publish() : SyncOutput(command.streams);
   if (!status.ok() && status.code() != Code::kUnavailable) {
     AbortBackup(command.client, job.nodes);
   }

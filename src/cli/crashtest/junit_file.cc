@@ -3,36 +3,38 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <filesystem>
-#include <fstream>
+#include <utility>
 
+#include "base/common/return_if_error.h"
 #include "base/text/input_error.h"
 #include "base/text/text.h"
-#include "storage/files/files.h"
+#include "cli/output_file.h"
 
 namespace cairn::cli {
 namespace {
 
-std::string EscapeXml(std::string_view lines) {
+constexpr std::string_view kJUnitStart = R"(<?xml version="1.0" encoding="UTF-8"?>
+<testsuites name="cairn crashtest" )";
+
+/// Makes any bytes valid in an element or an attribute. Keeps the line breaks.
+std::string EscapeXml(std::string_view bytes) {
+  std::string lines;
+  for (std::size_t end = 0; end != std::string_view::npos; bytes.remove_prefix(end + 1)) {
+    end = bytes.find('\n');
+    lines += text::EscapeForTerminal(bytes.substr(0, end)) + (end < bytes.size() ? "\n" : "");
+  }
   std::string xml;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(lines[i]);
     if (const auto sequence = lines.substr(i, 3); sequence == "\uFFFE" || sequence == "\uFFFF") {
       xml += "\uFFFD";  // XML forbids these two characters.
       i += 2;
     } else {
       xml += std::string_view("&<>\"").find(lines[i]) != std::string_view::npos
-                 ? fmt::format("&#{};", byte)
+                 ? fmt::format("&#{};", static_cast<int>(lines[i]))
                  : std::string(1, lines[i]);
     }
   }
   return xml;
-}
-
-std::string XmlAttribute(const std::string& value) {
-  return EscapeXml(text::EscapeForTerminal(value));
 }
 
 std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& reports) {
@@ -43,10 +45,10 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
     ++counts["testcase"];
     ++counts[element];
     cases += fmt::format(R"(    <testcase classname="{}" name="{}" time="{:.3f}">)",
-                         XmlAttribute(suite.name), XmlAttribute(name),
+                         EscapeXml(suite.name), EscapeXml(name),
                          static_cast<double>(duration) / kSecond);
     if (!element.empty()) {
-      cases += fmt::format(R"(<{0} message="{1}">{2}</{0}>)", element, XmlAttribute(message),
+      cases += fmt::format(R"(<{0} message="{1}">{2}</{0}>)", element, EscapeXml(message),
                            EscapeXml(body));
     }
     cases += "</testcase>\n";
@@ -69,33 +71,25 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
       fmt::format(R"(tests="{}" failures="{}" errors="{}" skipped="{}" time="{:.3f}")",
                   counts["testcase"], counts["failure"], counts["error"], counts["skipped"],
                   static_cast<double>(suite.duration) / kSecond);
-  return fmt::format(R"(<?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="cairn crashtest" {0}>
+  return fmt::format(R"({3}{0}>
   <testsuite name="{1}" {0}>
 {2}  </testsuite>
 </testsuites>
 )",
-                     totals, XmlAttribute(suite.name), cases);
+                     totals, EscapeXml(suite.name), cases, kJUnitStart);
 }
 
 }  // namespace
 
 Status WriteJUnitFile(const std::string& path, const JUnitSuite& suite,
                       const std::vector<PointReport>& reports, bool is_final) {
-  std::error_code ignored;
-  const bool is_stream = std::filesystem::is_other(path, ignored);
-  if (is_stream && !is_final) {
-    return Status::Ok();
-  }
-  const bool in_place = is_stream || std::filesystem::is_symlink(path, ignored);
-  const std::string output_path = in_place ? path : path + ".part";
-  if ((std::ofstream(output_path) << JUnitXml(suite, reports)).flush() &&
-      (in_place || std::rename(output_path.c_str(), path.c_str()) == 0)) {
-    return Status::Ok();
-  }
-  Status failure = storage::SystemError("write", path, errno);
-  std::filesystem::remove(in_place ? "" : output_path, ignored);
-  return failure;
+  Result<OutputFile> file = OutputFile::Create(path, {.name = "a JUnit file of `cairn crashtest`",
+                                                      .magic = kJUnitStart,
+                                                      .mode = std::nullopt,
+                                                      .allows_stream = true});
+  CAIRN_RETURN_IF_ERROR(file.status());
+  return file->is_stream() && !is_final ? Status::Ok()
+                                        : std::move(file).value().Publish(JUnitXml(suite, reports));
 }
 
 }  // namespace cairn::cli

@@ -1,15 +1,15 @@
 #include "cli/help/help.h"
 
-#include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <system_error>
 
+#include "base/common/return_if_error.h"
 #include "cli/command.h"
 #include "cli/help/completion.h"
 #include "cli/help/help_text.h"
 #include "cli/help/man_pages.h"
+#include "cli/output_file.h"
 #include "cli/usage.h"
 
 namespace cairn::cli {
@@ -29,13 +29,9 @@ Status WriteManPages(const CommandDoc& root, const std::filesystem::path& direct
                          error.message());
   }
   for (const auto& [name, page] : ManPages(root)) {
-    std::ofstream file(directory / name);
-    file << page;
-    file.close();
-    if (!file) {
-      error.assign(errno, std::generic_category());
-      return Status::Other("can't write " + (directory / name).string() + ": " + error.message());
-    }
+    CAIRN_RETURN_IF_ERROR(WriteOutput(
+        directory / name,
+        {.name = "a man page of cairn", .magic = ".TH CAIRN", .mode = std::nullopt}, page));
   }
   return {};
 }

@@ -1,11 +1,6 @@
 #include "cli/proofs/proof_commands.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <charconv>
-#include <filesystem>
 #include <ostream>
 #include <set>
 #include <system_error>
@@ -21,10 +16,8 @@
 #include "cli/render/entry_text.h"
 #include "client/admin.h"
 #include "client/proof_client.h"
-#include "config/file_edit.h"
 #include "core/chain/disclosure.h"
 #include "core/chain/head.h"
-#include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
@@ -83,12 +76,11 @@ void PrintProofNotices(const Invocation& command, const client::HeadStore::Check
 
 int WriteProof(const Invocation& command, const std::string& op,
                const Result<client::HeadStore::CheckedProof>& checked, const std::string& file,
-               bool replaces = false) {
+               const OutputKind& kind = kNewProof) {
   Status written = checked.ok() ? CheckHistoryIsCurrent(checked.value()) : checked.status();
   const std::string bytes = written.ok() ? chain::FormatProof(checked->proof) : "";
   if (written.ok() && !file.empty()) {
-    written = replaces ? config::SaveTextFile(storage::AbsolutePath(file), bytes)
-                       : SaveNewProof(file, bytes);
+    written = WriteOutput(file, kind, bytes);
   }
   if (!written.ok()) {
     return Reject(command, op, written);
@@ -113,23 +105,9 @@ int WriteProof(const Invocation& command, const std::string& op,
 }
 
 /// Returns kUsage if WriteProof would be unable to create the file.
-Status CheckProofPath(const std::string& file, const char* what) {
-  const std::string path = storage::AbsolutePath(file);
-  const auto unusable = [&path, what](const std::string& reason) {
-    return Status::Usage("can't save the " + std::string(what) + " as " + path + ": " + reason +
-                         "; name another file; nothing was sent");
-  };
-  if (const Status unused = CheckProofPathUnused(file); !unused.ok()) {
-    return Status::Usage(unused.message() + "; nothing was sent");
-  }
-  const std::string draft = config::TempPathFor(path);
-  const storage::FileDescriptor probe(
-      ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!probe.valid()) {
-    return unusable(storage::ErrnoText(errno));
-  }
-  ::unlink(draft.c_str());
-  return Status::Ok();
+Status CheckProofPath(const std::string& file) {
+  const Status usable = CheckOutput(file, kNewProof);
+  return usable.ok() ? usable : Status::Usage("nothing was sent: " + usable.message());
 }
 
 Result<client::HeadStore::CheckedProof> WithoutOtherValues(
@@ -147,8 +125,10 @@ int RunReceipt(const Invocation& command, const CommandArgs& args,
                const chain::TrustAnchors& trusted) {
   const Result<api::ReceiptCall> call = args.key.empty() ? ParseChainPosition(args.receipt_target)
                                                          : api::ReceiptCall{.key = args.key};
-  if (!call.ok()) {
-    return Reject(command, "receipt", call.status());
+  if (const Status usable =
+          call.ok() && !args.file.empty() ? CheckProofPath(args.file) : call.status();
+      !usable.ok()) {
+    return Reject(command, "receipt", usable);
   }
   if (args.at == Revision{0}) {
     return Reject(command, "receipt",
@@ -213,16 +193,7 @@ int RefreshReceipt(const Invocation& command, const CommandArgs& args,
     }
     *command.streams.err << notice.value();
   }
-  return WriteProof(command, "receipt", renewed, file, /*replaces=*/true);
-}
-
-/// Outputs a signed head that covers `slot` and proves the root at size `older`. Without `older`,
-/// the head continues the user's saved head and replaces it.
-int RunHead(const Invocation& command, Slot slot, const std::optional<std::uint64_t>& older,
-            const std::string& file, const chain::TrustAnchors& trusted) {
-  client::ProofClient proofs(command.client, trusted);
-  return WriteProof(command, "head",
-                    older ? proofs.GetHeadSince(slot, *older) : proofs.GetHead(slot), file);
+  return WriteProof(command, "receipt", renewed, file, kEditedProof);
 }
 
 /// Re-enables proofs after most signing keys were lost, and prints what verifiers must accept.
@@ -331,10 +302,19 @@ int HandleReceipt(const Invocation& command, const CommandArgs& args) {
   return RunReceipt(command, args, trusted.value());
 }
 
+/// Without --since, the head continues the user's saved head and replaces it.
 int HandleHead(const Invocation& command, const CommandArgs& args) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  return trusted.ok() ? RunHead(command, args.from, args.since_size, args.file, trusted.value())
-                      : Reject(command, "head", trusted.status());
+  if (const Status usable =
+          trusted.ok() && !args.file.empty() ? CheckProofPath(args.file) : trusted.status();
+      !usable.ok()) {
+    return Reject(command, "head", usable);
+  }
+  client::ProofClient proofs(command.client, trusted.value());
+  return WriteProof(command, "head",
+                    args.since_size ? proofs.GetHeadSince(args.from, *args.since_size)
+                                    : proofs.GetHead(args.from),
+                    args.file);
 }
 
 void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
@@ -443,10 +423,11 @@ Status CheckGetWithProof(const CommandArgs& args) {
   if (!args.end.empty() && (args.end <= args.key || args.end.size() > kMaxKeyBytes)) {
     return Status::Usage("--to takes a key that comes after KEY");
   }
+  CAIRN_RETURN_IF_ERROR(args.file == "-"
+                            ? Status::Usage("--proof takes the name of a file, not standard output")
+                            : CheckProofPath(args.file));
   // A part left by an earlier run would be mistaken for a part of this proof.
-  CAIRN_RETURN_IF_ERROR(CheckProofPathUnused(args.file + ".part2"));
-  return args.file == "-" ? Status::Usage("--proof takes the name of a file, not standard output")
-                          : CheckProofPath(args.file, "proof");
+  return CheckProofPath(args.file + ".part2");
 }
 
 struct SavedParts {
@@ -476,7 +457,7 @@ Status SavePart(const CommandArgs& args, const client::HeadStore::CheckedProof& 
   if (args.trust.after.empty() ||
       (statement.next_key.empty() && statement.next_position.revision == 0)) {
     const std::string file = parts->NextFile(args);
-    CAIRN_RETURN_IF_ERROR(SaveNewProof(file, std::exchange(parts->audit, {})));
+    CAIRN_RETURN_IF_ERROR(WriteOutput(file, kNewProof, std::exchange(parts->audit, {})));
     parts->files.push_back(file);
   }
   parts->first = parts->first == 0 ? statement.question.begin.revision : parts->first;
@@ -555,8 +536,7 @@ int GetWithProof(const Invocation& command, const CommandArgs& args, bool is_his
 int PutWithReceipt(const Invocation& command, const CommandArgs& args,
                    int (*put)(const Invocation&, const CommandArgs&)) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  const Status usable =
-      trusted.ok() ? CheckProofPath(args.receipt_file, "receipt") : trusted.status();
+  const Status usable = trusted.ok() ? CheckProofPath(args.receipt_file) : trusted.status();
   if (!usable.ok()) {
     return Reject(command, "put", usable);
   }

@@ -18,7 +18,6 @@
 #include "client/head_store.h"
 #include "client/link/cluster_pin.h"
 #include "config/cluster.h"
-#include "config/file_edit.h"
 #include "core/chain/note.h"
 #include "core/chain/recovery.h"
 #include "storage/files/files.h"
@@ -247,25 +246,6 @@ Result<chain::Proof> ReadLastProofPart(const std::string& path) {
   return last;
 }
 
-Status CheckProofPathUnused(const std::string& file) {
-  std::error_code ignored;
-  const auto kind = std::filesystem::status(file, ignored);
-  if (!std::filesystem::exists(kind)) {
-    return Status::Ok();
-  }
-  if (!std::filesystem::is_regular_file(kind)) {
-    return Status::Usage(file + " is not a regular file; name another file");
-  }
-  return std::filesystem::is_empty(file, ignored)
-             ? Status::Ok()
-             : Status::Usage(file + " exists, and a proof replaces no file; name another file");
-}
-
-Status SaveNewProof(const std::string& file, const std::string& bytes) {
-  const Status unused = CheckProofPathUnused(file);
-  return unused.ok() ? config::SaveTextFile(storage::AbsolutePath(file), bytes) : unused;
-}
-
 Result<std::string> KeepIfRefreshLoses(const std::string& file, const chain::Proof& earlier,
                                        const chain::Proof& refreshed) {
   const bool loses_outcome = earlier.statement && !refreshed.statement;
@@ -275,13 +255,15 @@ Result<std::string> KeepIfRefreshLoses(const std::string& file, const chain::Pro
   const std::string copy = file + (loses_outcome ? ".outcome" : ".witnessed");
   const std::string lost = loses_outcome ? "the outcome" : "the signatures of witnesses";
   const Result<chain::Proof> existing = ReadProof(copy);
-  if (::access(copy.c_str(), F_OK) == 0 && !(existing.ok() && existing.value() == earlier)) {
+  const Status saved = existing.ok() && existing.value() == earlier
+                           ? Status::Ok()
+                           : WriteOutput(copy, kNewProof, chain::FormatProof(earlier));
+  if (saved.code() == Code::kUsage) {
     return Status::Usage("the new receipt would lack " + lost +
                          ", and the earlier one can't be kept as " + copy +
                          ", which exists: move that file away");
   }
-  CAIRN_RETURN_IF_ERROR(
-      config::SaveTextFile(storage::AbsolutePath(copy), chain::FormatProof(earlier)));
+  CAIRN_RETURN_IF_ERROR(saved);
   return "the new receipt lacks " + lost + ", so the earlier receipt is kept as " + copy + "\n";
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/common/status.h"
+#include "cli/output_file.h"
 #include "core/chain/proof.h"
 #include "core/chain/proof_check.h"
 
@@ -54,10 +55,11 @@ void ReadProofParts(const std::string& path,
                     const std::function<void(Result<chain::Proof>)>& callback);
 [[nodiscard]] Result<chain::Proof> ReadLastProofPart(const std::string& path);
 
-/// Returns kUsage if the path exists and is not an empty file. A proof never overwrites a file,
-/// which could be a backup, the start of an audit, or the only proof of pruned changes.
-[[nodiscard]] Status CheckProofPathUnused(const std::string& file);
-[[nodiscard]] Status SaveNewProof(const std::string& file, const std::string& bytes);
+/// A proof never overwrites a file, not even a proof, which could be the start of an audit or the
+/// only proof of pruned changes.
+inline constexpr OutputKind kNewProof{.name = "a proof"};
+/// For the commands that edit a proof file. They have parsed it, so its first bytes don't matter.
+inline constexpr OutputKind kEditedProof{.name = "a proof", .magic = ""};
 /// Saves `earlier` beside `file` if `refreshed` lacks its outcome or its witnesses' signatures.
 /// Returns a line that reports the copy, or "". Returns kUsage if another file has the copy's name.
 [[nodiscard]] Result<std::string> KeepIfRefreshLoses(const std::string& file,

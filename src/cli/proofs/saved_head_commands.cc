@@ -13,12 +13,10 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/proofs/proof_file.h"
-#include "config/file_edit.h"
 #include "core/chain/demands.h"
 #include "core/chain/fork.h"
 #include "core/chain/known_head.h"
 #include "core/chain/note.h"
-#include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
@@ -82,7 +80,8 @@ SavedHeadResult ReportFork(const ProofFile& older, const ProofFile& newer, const
   if (out.empty()) {
     text += "; add -o FILE to keep the evidence";
   } else {
-    const Status written = SaveNewProof(out, chain::FormatFork({older.proof, newer.proof}));
+    const Status written =
+        WriteOutput(out, kNewProof, chain::FormatFork({older.proof, newer.proof}));
     text += written.ok() ? "; the evidence is in " + out : "; " + written.message();
   }
   return {Status::Integrity(text), "", ForkJson(older.verified, newer.verified)};
@@ -233,7 +232,7 @@ SavedHeadResult JoinSignatures(const SavedHeadArgs& args) {
   if (const Status after = CheckProofBytes(bytes); !after.ok()) {
     return refuse("the proof would not verify with these signatures", after);
   }
-  const Status written = config::SaveTextFile(storage::AbsolutePath(args.file), bytes);
+  const Status written = WriteOutput(args.file, kEditedProof, bytes);
   return {written,
           names.empty() ? args.file + " already has these signatures"
                         : args.file + " has the signature of " +
