@@ -94,6 +94,9 @@ class LostFiles(ProcessTest):
 
     def test_nodes_without_a_directory_refuse_writes_and_serve_a_backup(self):
         cluster = self.form(3, http=True)
+        backup, restored = cluster.directory / "backup.cairn", cluster.directory / "restored"
+        self.assertEqual(cluster.cairn("backup", backup).code, 0)  # The later backup replaces it.
+        cluster.put("after", "the first backup")
         for node, fault in zip(cluster.nodes.values(), (delete, wipe, replace)):
             fault(node.data, cluster.directory / "aside")
         copy = {path: path.read_bytes() for path in cluster[3].data.rglob("*") if path.is_file()}
@@ -112,7 +115,6 @@ class LostFiles(ProcessTest):
                 return {b"cairn_files_lost 1", b"cairn_ready 0"} <= set(reply.read().splitlines())
 
         wait_until("the metrics show the loss", alerts)
-        backup, restored = cluster.directory / "backup.cairn", cluster.directory / "restored"
         done = cluster.cairn("backup", backup)
         self.assertEqual(done.code, 0, done)
         self.assertEqual(cluster.stop(), [6, 6, 6])

@@ -86,7 +86,7 @@ def places():
             if value in PATHS and lines:
                 line = next((each for each in lines if option in each), lines[0])
                 yield name, option, with_option(line, option)
-        if command and re.search(rf"(?m)^  (({'|'.join(PATHS)}) |[A-Z]+ .* file$)", text):
+        if command and re.search(rf"(?m)^  (({'|'.join(PATHS)}) |[A-Z]+ .* proof file$)", text):
             found = [[*words[:at], "@", *words[at + 1:]] for words in lines
                      for at, word in enumerate(words)
                      if re.search("[./]", word) and not words[at - 1].startswith("-")]

@@ -131,7 +131,7 @@ Result<BackupTarget> OpenBackupTarget(const std::string& file, const std::string
   if (std::filesystem::file_size(file, no_file) < kMinBackupBytes || no_file) {
     return old;
   }
-  if (const Status read = ReadOldBackup(&old); !read.ok() && read.code() != Code::kIntegrity) {
+  if (Status read = ReadOldBackup(&old); !read.ok() && read.code() != Code::kIntegrity) {
     return read;
   }
   if (!old.start) {

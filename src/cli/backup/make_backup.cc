@@ -143,9 +143,9 @@ Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& opt
     }
     CAIRN_RETURN_IF_ERROR(SetBackupHead(client, proofs.GetHeadSince(seen + 1, 0), &job));
   }
-  if (const Status status = target ? CheckReplaceable(*target, job.start, job.nodes,
-                                                      job.head.verified, client, &proofs)
-                                   : Status::Ok();
+  if (Status status = target ? CheckReplaceable(*target, job.start, job.nodes, job.head.verified,
+                                                client, &proofs)
+                             : Status::Ok();
       !status.ok()) {
     AbortBackup(client, job.nodes);
     return status;

@@ -30,7 +30,7 @@ std::string EscapeXml(std::string_view bytes) {
       i += 2;
     } else {
       xml += std::string_view("&<>\"").find(lines[i]) != std::string_view::npos
-                 ? fmt::format("&#{};", static_cast<int>(lines[i]))
+                 ? fmt::format("&#{};", static_cast<unsigned char>(lines[i]))
                  : std::string(1, lines[i]);
     }
   }
