@@ -200,7 +200,9 @@ class PrunedArchive(PrunedCase, ProcessTest):
             self.assertEqual((verdict["base"], verdict["unsigned_from"]), (0, None))
             self.assertGreaterEqual(verdict["last"], made["last"])
         self.assertIn("are left out", self.ok("backup", "verify", self.archive, older).err)
-        for words in (("verify",), ("restore", "--out", cluster.directory / "piped")):
+        restore = ("restore", "--out", cluster.directory / "piped")
+        self.fails(2, "To do without them, pass --at", *restore, self.archive, older)
+        for words in (("verify",), (*restore, "--at", "2")):
             piped = self.ok(*words, self.archive, "-", stdin=older.read_bytes())
             self.assertIn("are left out", piped.err)
         self.fails(6, "--unsigned", "backup", "verify", self.archive)

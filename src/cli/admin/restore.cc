@@ -69,7 +69,9 @@ Result<RestoreResult> RestoreCluster(const RestoreArgs& args) {
       cluster.ok() ? ResolveBackupTrust(args.trust, args.config) : cluster.status();
   const Status out_status = trust.ok() ? offline::CheckOutputUnused(args.out) : trust.status();
   Result<offline::BackupFiles> files =
-      out_status.ok() ? offline::OpenBackupFiles(args.files) : out_status;
+      out_status.ok()
+          ? offline::OpenBackupFiles(args.files, !point->slot && !point->revision && !point->time)
+          : out_status;
   CAIRN_RETURN_IF_ERROR(files.status());
   const chain::TrustAnchors& trusted = trust->anchors;
   offline::BackupChain old_chain(

@@ -286,31 +286,32 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
   const backup::StartFrame& start = job->start;
   const chain::VerifiedProof& head = job->head.verified;
   const bool recorded = CompleteBackup(command.client, job->nodes, start.last);
-  if (command.json) {
-    *report_streams.out << text::Dump({{"op", "backup"},
-                                       {"ok", !job->nodes.may_lack_writes},
-                                       {"file", options.file},
-                                       {"first", start.first},
-                                       {"base", job->nodes.base.slot},
-                                       {"last", start.last},
-                                       {"hash", head.hash.Hex()},
-                                       {"time", head.block.time},
-                                       {"bytes", job->bytes},
-                                       {"node", job->node},
-                                       {"cluster_key", head.head.head.origin}})
-                        << "\n";
+  std::optional<text::Json> json;
+  if (command.json && !is_silent) {
+    json = {{"op", "backup"},
+            {"ok", true},
+            {"file", options.file},
+            {"first", start.first},
+            {"base", job->nodes.base.slot},
+            {"last", start.last},
+            {"hash", head.hash.Hex()},
+            {"time", head.block.time},
+            {"bytes", job->bytes},
+            {"node", job->node},
+            {"cluster_key", head.head.head.origin}};
   } else {
     *report_streams.out << (options.file == "-" ? "standard output" : options.file) << ": "
                         << DescribeBackupSlots(job->nodes.base.slot, start.first, start.last)
                         << " of cluster " << start.name << ", " << text::SizeText(job->bytes)
                         << ", from node " << job->node << "\n";
   }
+  std::string undone;
   if (job->nodes.may_lack_writes) {
-    *report_streams.err
-        << "the backup can be restored, but may lack the last acknowledged writes: nodes have lost "
-           "files, and can't decide the blocks after slot "
-        << start.last
-        << ". If you can, put the files back or start the other nodes, and back up again\n";
+    undone =
+        "the backup can be restored, but may lack the last acknowledged writes: nodes have lost "
+        "files, and can't decide the blocks after slot " +
+        std::to_string(start.last) +
+        ". If you can, put the files back or start the other nodes, and back up again";
   } else if (!recorded) {
     *report_streams.err
         << "the backup is complete, but no node recorded it, so `cairn status` still shows "
@@ -321,8 +322,7 @@ int MakeBackup(const Invocation& command, const BackupOptions& options) {
         << "store the cluster key separately from the backup; it proves that the file is genuine: "
         << head.head.head.origin << "\n";
   }
-  const int code = FinishOutput(is_silent ? command.streams : report_streams, Code::kOk);
-  return code == 0 && job->nodes.may_lack_writes ? 8 : code;
+  return FinishJob(is_silent ? command.streams : report_streams, "backup", undone, json);
 }
 
 }  // namespace cairn::cli

@@ -105,7 +105,8 @@ Result<std::vector<SeriesFile>> ListSeries(const std::string& path, bool is_end)
 }
 
 /// Replaces each directory by those of its files that no other argument names.
-Result<std::vector<std::string>> ExpandDirectories(const std::vector<std::string>& named) {
+Result<std::vector<std::string>> ExpandDirectories(const std::vector<std::string>& named,
+                                                   bool needs_all) {
   std::vector<std::string> paths;
   std::error_code ignored;
   for (auto path = named.begin(); path != named.end(); ++path) {
@@ -131,10 +132,15 @@ Result<std::vector<std::string>> ExpandDirectories(const std::vector<std::string
       return LastSlotOfBackup(later) >= end;
     };
     if (end > backup_last && std::none_of(path + 2, named.end(), has_the_rest)) {
-      std::cerr << "note: " << *path << " reaches slot " << end << ", and " << path[1]
-                << " only slot " << backup_last
-                << ". The later archive files are left out; to include them, name the archive "
-                   "after the backup, with --unsigned.\n";
+      const std::string gap = *path + " reaches slot " + std::to_string(end) + ", and " + path[1] +
+                              " only slot " + std::to_string(backup_last) +
+                              ". The later archive files are left out; to include them, name the "
+                              "archive after the backup, with --unsigned";
+      if (needs_all) {
+        return Status::Usage(gap + ". To do without them, pass --at " +
+                             std::to_string(backup_last));
+      }
+      std::cerr << "note: " << gap << ".\n";
     }
   }
   return paths;
@@ -170,11 +176,11 @@ bool HasBackups(const std::string& directory) {
           ScanBackupDirectory(directory + "/" + kCurrentSeriesDir).has_backups);
 }
 
-Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths) {
+Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths, bool needs_all) {
   if (std::ranges::count(paths, "-") > 1) {
     return Status::Usage("standard input can be read only once; join the files with `cat`");
   }
-  const Result<std::vector<std::string>> expanded = ExpandDirectories(paths);
+  const Result<std::vector<std::string>> expanded = ExpandDirectories(paths, needs_all);
   CAIRN_RETURN_IF_ERROR(expanded.status());
   BackupFiles files;
   bool sizes_known = true;

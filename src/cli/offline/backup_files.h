@@ -33,7 +33,9 @@ struct BackupFiles {
 ///
 /// A directory expands to its backups and archive files (backup_directory.h), or to those in its
 /// subdirectory current/. It fails if that may omit later writes. If the next path is a backup,
-/// archive files that end after it are skipped, with a note on stderr unless a later path covers them.
-[[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths);
+/// archive files that end after it are skipped. Unless a later path covers them, that is an error
+/// with `needs_all`, and otherwise gives a note on stderr.
+[[nodiscard]] Result<BackupFiles> OpenBackupFiles(const std::vector<std::string>& paths,
+                                                  bool needs_all = false);
 
 }  // namespace cairn::offline

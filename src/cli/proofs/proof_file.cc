@@ -19,6 +19,7 @@
 #include "client/head_store.h"
 #include "client/link/cluster_pin.h"
 #include "config/cluster.h"
+#include "config/find_cluster_file.h"
 #include "core/chain/note.h"
 #include "core/chain/recovery.h"
 #include "storage/files/files.h"
@@ -155,6 +156,9 @@ Result<BackupTrust> ResolveBackupTrust(const TrustArgs& args, const std::string&
   const Result<config::Cluster> cluster = FindCluster(config);
   if (trusted.cluster_key.empty() && cluster.ok()) {
     trusted.cluster_key = cluster->cluster_key;
+  }
+  if (trusted.cluster_key.empty() && config::IsClusterFileExplicit(config)) {
+    CAIRN_RETURN_IF_ERROR(cluster.status());  // Otherwise a misspelled path would skip the check.
   }
   if (!trusted.cluster_key.empty() || !cluster.ok()) {
     return BackupTrust{trusted};
