@@ -15,7 +15,6 @@
 #include "base/text/lines.h"
 #include "base/text/nearest.h"
 #include "cli/help/command_doc.h"
-#include "cli/help/command_table.h"
 
 namespace cairn::cli {
 namespace {
@@ -56,21 +55,20 @@ std::string NormalizeNumber(std::string& word) {
 }
 
 /// Returns true for a word such as `list` in `cairn backup list`, which would become a new file.
-bool LooksLikeSubcommand(const CLI::App& root, const CLI::App& command, const std::string& word) {
-  const auto is_typo_of = [&word](const CLI::App* inner) {
-    return word.size() > 3 && text::EditDistance(word, inner->get_name()) <= 1;
+bool LooksLikeSubcommand(const CLI::App& command, const std::string& word) {
+  constexpr std::string_view kVerbs[] = {"list",    "ls",     "show",   "info", "status",
+                                         "restore", "delete", "remove", "rm"};
+  const auto is_meant = [&](const CLI::App* inner) {
+    return std::ranges::count(kVerbs, word) > 0 ||
+           (word.size() > 3 && text::EditDistance(word, inner->get_name()) <= 1);
   };
-  const auto has_it = [&word](const CLI::App& each) { return FindCommand(each, word) != nullptr; };
   std::error_code error;
-  return (word == "help" || !command.get_subcommands({}).empty()) && word != command.get_name() &&
-         word.find_first_of("/.") == std::string::npos && !std::filesystem::exists(word, error) &&
-         (AnyCommand(root, has_it) || !command.get_subcommands(is_typo_of).empty() ||
-          std::ranges::count(CommandSynonyms(), word, &CommandSynonym::word) > 0);
+  return (word == "help" || !command.get_subcommands(is_meant).empty()) &&
+         word.find_first_of("/.") == std::string::npos && !std::filesystem::exists(word, error);
 }
 
 /// Checks one value of `option`, and converts it in place. Returns an error or "".
-std::string CheckValue(const CLI::App& root, const CLI::App& command, CLI::Option* option,
-                       std::string& word) {
+std::string CheckValue(const CLI::App& command, CLI::Option* option, std::string& word) {
   using Kind = OptionDoc::Kind;
   const OptionDoc doc = DescribeOption(*option);
   const bool is_path = doc.kind == Kind::kFile || doc.kind == Kind::kDirectory;
@@ -83,8 +81,8 @@ std::string CheckValue(const CLI::App& root, const CLI::App& command, CLI::Optio
   if (word.empty()) {
     return AllowsEmpty(option) ? "" : kEmptyValue;
   }
-  if (is_path && !option->nonpositional() && LooksLikeSubcommand(root, command, word)) {
-    return "there is no such command; for a path, write ./" + word;
+  if (is_path && !option->nonpositional() && LooksLikeSubcommand(command, word)) {
+    return "there is no command " + word + "; for a path, write ./" + word;
   }
   if (is_path) {
     const Result<std::string> expanded = system::ExpandHome(word);
@@ -99,13 +97,13 @@ std::string CheckValue(const CLI::App& root, const CLI::App& command, CLI::Optio
                                      : "";
 }
 
-void AddValueChecks(const CLI::App* root, CLI::App* command) {
+void AddValueChecks(CLI::App* command) {
   for (CLI::Option* option : command->get_options()) {
-    const auto check = [=](std::string& word) { return CheckValue(*root, *command, option, word); };
+    const auto check = [=](std::string& word) { return CheckValue(*command, option, word); };
     option->transform(CLI::Validator(check, ""));
   }
   for (CLI::App* inner : command->get_subcommands({})) {
-    AddValueChecks(root, inner);
+    AddValueChecks(inner);
   }
 }
 
@@ -138,7 +136,7 @@ std::string DurationToSeconds(std::string& word) {
 }
 
 std::vector<std::string> ApplyOptionRules(CLI::App* app, const std::vector<std::string>& args) {
-  AddValueChecks(app, app);
+  AddValueChecks(app);
   std::vector<std::string> words = args;
   std::set<const CLI::Option*> given;
   CLI::App* command = app;

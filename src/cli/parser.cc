@@ -6,6 +6,13 @@
 namespace cairn::cli {
 namespace {
 
+/// Returns true if `matches` holds for `app` or for any command below it.
+bool AnyCommand(const CLI::App& app, const std::function<bool(const CLI::App&)>& matches) {
+  return matches(app) ||
+         !app.get_subcommands([&](const CLI::App* inner) { return AnyCommand(*inner, matches); })
+              .empty();
+}
+
 /// Returns true if `next` is the value of the option `name`, which may be a flag in some commands.
 bool IsOptionValue(const CLI::App& parent, const std::string& name, const std::string& next) {
   const auto has_option = [&](bool with_value) {

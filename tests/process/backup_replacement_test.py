@@ -91,13 +91,20 @@ class BackupReplacement(ProcessTest):
 
     def test_the_only_copy_of_what_an_admin_has_pruned_stays_until_the_policy_gives_it_up(self):
         self.back_up()
-        for policy in ("365d", "compacted", "all"):
+        for policy in ("365d", "all"):
             self.ok("retain", policy, "--yes")
             self.write(1)
             self.ok("prune", "--yes")
             self.assert_kept(PRUNED)
         self.let_the_policy_prune()
         self.back_up()
+        self.back_up()
+
+    def test_an_admin_may_prune_if_the_policy_keeps_only_what_is_not_compacted(self):
+        self.ok("retain", "compacted", "--yes")
+        self.back_up()
+        self.ok("compact", str(self.cluster.put("k", "newest")["revision"]))
+        self.ok("prune", "--yes")
         self.back_up()
 
     def test_an_admin_may_prune_what_is_older_than_the_period(self):

@@ -108,7 +108,8 @@ class OptionRules(unittest.TestCase):
             for word in ("list", "help", "show"):
                 self.assertIn(f"write ./{word}", error_of(*verb, STOP, word))
                 self.assertTrue(accepts(*verb, STOP, f"./{word}"))
-            self.assertTrue(accepts(*verb, STOP, verb[-1]))
+            for word in (verb[-1], "snapshot", "dump", "run"):
+                self.assertTrue(accepts(*verb, STOP, word))
 
 
 class OptionValues(ProcessTest):

@@ -139,6 +139,12 @@ class MissedFiles(ProcessTest):
         self.assertNotIn("not in effect", self.reload(0).err)
         self.assertEqual(self.cluster.cairn("put", "k", "v", "--key", self.key).code, 7)
 
+    def test_a_pending_restart_does_not_hide_a_missed_revocation(self):
+        self.install((self.plain + self.ann).replace("allow_faults = true", ""), 1, 2, 3)
+        self.reload(8)
+        self.install(self.plain)
+        self.assertRegex(self.reload(6).err, "(?s)has other clients.*restart nodes 1, 2 and 3")
+
     def test_other_changes_of_access_that_miss_a_node_fail_too(self):
         current = self.plain + self.ann
         for stale, difference in (

@@ -171,7 +171,8 @@ class WholeDirectories(WithBackups):
     def test_a_file_that_may_hold_later_writes_is_named(self):
         later = self.samples["tuesday.backup"]
         for name, content in {
-            "packed.gz": gzip.compress(later), "full.cairn.1.gz": gzip.compress(later),
+            "packed.gz": gzip.compress(later), "full.cairn.gz": gzip.compress(later),
+            "salted": base64.encodebytes(b"Salted__" + bytes(range(200))),
             "cut": later[:-9], "stump": later[:5],
             "flipped": b"b" + later[1:], "zeros": bytes(4096), "noisy": b"note:\n" + later,
             "mailed": base64.encodebytes(later), "sealed": b"-----BEGIN PGP MESSAGE-----\n",
@@ -181,7 +182,7 @@ class WholeDirectories(WithBackups):
             with self.subTest(name):
                 readers = self.READERS if name == "packed.gz" else self.READERS[:1]
                 for done in self.read({name: content}, readers):
-                    self.assertIn(done.code, (1, 2, 6), done)
+                    self.assertIn(done.code, (2,) if name == "packed.gz" else (2, 6), done)
                     self.assertIn(f"d/{name}", done.text)
 
     def test_a_later_backup_beside_the_series_of_the_job_is_named(self):
@@ -195,8 +196,7 @@ class WholeDirectories(WithBackups):
         full, later = self.samples["full.backup"], self.samples["tuesday.backup"]
         files = {"README": "Täglich.\n".encode(), "notes.txt": "Daily.".encode("utf-16"),
                  "SHA256SUMS": b"00  full.cairn\n", "SHA256SUMS.sig": b"\x89\x02\x33\x04\x00",
-                 ".DS_Store": bytes(8), "full.cairn.gz": gzip.compress(full),
-                 "full.cairn.bak": full,
+                 ".DS_Store": bytes(8), "full.cairn.bak": full,
                  "tuesday.cairn.new": later[:-9], "latest": pathlib.Path("monday.cairn"),
                  "old/full.cairn": full, "old/self": pathlib.Path("."), "keys/x": bytes(8),
                  "lock": b""}

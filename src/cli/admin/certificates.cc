@@ -124,8 +124,8 @@ std::string CertificateAdvice(const config::Cluster& cluster, const CertificateA
                               const config::IssueResult& issued) {
   std::string text =
       "\nNext:\n  1. Copy what has changed to the machines that need it.\n"
-      "  2. Start the nodes. If they run, use `cairn keys reload`; restart those that had no "
-      "TLS.\n";
+      "  2. Start the nodes. If they run, restart those that had no TLS, and then run `cairn keys "
+      "reload`.\n";
   const std::string servers = EtcdServersOf(cluster);
   if (args.options.clients.empty()) {
     return text + "  3. `cairn keys certs NAME` makes the certificate of a client.\n";

@@ -203,15 +203,20 @@ int ReloadKeys(const Invocation& command) {
   std::vector<NodeId> outdated;
   std::vector<NodeId> to_restart;
   for (const auto& [node, reply] : replies) {
-    if (reply.status().code() == Code::kConditionFailed) {  // The rest of its file is in effect.
+    std::vector<std::string> differences;
+    if (reply.ok()) {
+      differences = AccessDifferences(reply->access, client.cluster());
+    } else if (reply.status().code() == Code::kConditionFailed) {  // The rest of its file applies.
       to_restart.push_back(node);
-    } else if (!reply.ok()) {
+      const auto report =
+          client::Expect<api::StatusReport>(client.Ask(node, api::StatusCall{}, /*repeat=*/true));
+      if (report.ok() && report->clients != config::ClientsDigest(client.cluster())) {
+        differences = {"has other clients"};
+      }
+    } else {
       code = reply.status().code();
     }
     std::string message = reply.ok() ? reply->words : reply.status().message();
-    const std::vector<std::string> differences =
-        reply.ok() ? AccessDifferences(reply->access, client.cluster())
-                   : std::vector<std::string>();
     if (!differences.empty()) {
       outdated.push_back(node);
       code = code == Code::kOk ? Code::kIntegrity : code;

@@ -100,8 +100,9 @@ Result<bool> ContinuesOldBackup(const BackupTarget& old, const chain::VerifiedPr
 /// Returns true if the policy gives up the old backup's blocks up to the cluster's base.
 Result<bool> PolicyGivesUp(const BackupTarget& old, const BackupNodes& nodes, Micros now,
                            client::Client* client) {
-  if (nodes.policy.kind == RetentionPolicy::Kind::kAll) {
-    return false;
+  if (nodes.policy.kind != RetentionPolicy::Kind::kPeriod) {
+    // A prune is a compaction too, and the way to free the space of an idle cluster.
+    return nodes.policy.kind == RetentionPolicy::Kind::kCompacted;
   }
   BlockFetcher fetcher(client, system::MonotonicNow, nodes.order, {.last = nodes.base.slot},
                        nodes.base.slot - 1, nodes.id);
@@ -113,8 +114,7 @@ Result<bool> PolicyGivesUp(const BackupTarget& old, const BackupNodes& nodes, Mi
   });
   const Result<BlockHeader> last = chain::DecodeHeader(old.proof ? old.proof->header : "");
   const Micros newest = std::min(base.value()->header.time, last.ok() ? last->time : now);
-  return !is_forced || (nodes.policy.kind == RetentionPolicy::Kind::kPeriod &&
-                        newest + nodes.policy.seconds * kSecond <= now);
+  return !is_forced || newest + nodes.policy.seconds * kSecond <= now;
 }
 
 }  // namespace

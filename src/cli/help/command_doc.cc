@@ -190,12 +190,6 @@ const CLI::App* FindCommand(const CLI::App& parent, const std::string& word) {
   return found.empty() ? nullptr : found.front();
 }
 
-bool AnyCommand(const CLI::App& app, const std::function<bool(const CLI::App&)>& matches) {
-  return matches(app) ||
-         !app.get_subcommands([&](const CLI::App* inner) { return AnyCommand(*inner, matches); })
-              .empty();
-}
-
 OptionDoc DescribeOption(const CLI::Option& option) {
   OptionDoc doc;
   for (const std::string& name : option.get_snames()) {

@@ -3,7 +3,6 @@
 // definitions. It is the one source of the help, man pages, shell completion and usage errors.
 
 #include <CLI/CLI.hpp>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,10 +53,6 @@ struct CommandDoc {
 
 /// Returns the subcommand with this name or alias, or null.
 [[nodiscard]] const CLI::App* FindCommand(const CLI::App& parent, const std::string& word);
-
-/// Returns true if `matches` holds for `app` or for any command below it.
-[[nodiscard]] bool AnyCommand(const CLI::App& app,
-                              const std::function<bool(const CLI::App&)>& matches);
 
 [[nodiscard]] OptionDoc DescribeOption(const CLI::Option& option);
 /// Returns the root with all commands, ordered by group. The root lists the common options.

@@ -38,8 +38,8 @@ bool MayBeginBackup(std::string_view front) {
   if (front.empty() || begins({"\xff\xfe", "%PDF", "\177ELF", "\x88", "\x89", "\xc2"})) {
     return false;
   }
-  // The last signature is backup::kMagic in base64.
-  return begins({"-----BEGIN PGP MESSAGE", "-----BEGIN AGE", "Y2Fpcm5iYW"}) ||
+  // The last two signatures are those of `openssl enc` and of a backup, in base64.
+  return begins({"-----BEGIN PGP MESSAGE", "-----BEGIN AGE", "U2FsdGVkX1", "Y2Fpcm5iYW"}) ||
          backup::kMagic.starts_with(front) ||
          std::ranges::any_of(front, [](unsigned char byte) { return byte < '\a'; });
 }
@@ -87,18 +87,15 @@ BackupDirectory ScanBackupDirectory(const std::string& directory) {
   found.has_archive = std::ranges::any_of(
       found.files, [](const SeriesFile& file) { return file.start.is_archive; });
   for (const auto& [path, error, may_be_backup] : unreadable) {
-    const std::string original = path.parent_path() / path.stem();
     // An empty file or an error message may have replaced a backup, which only its name shows.
     const bool has_backup_name = endings.contains(path.extension());
     found.has_backups = found.has_backups || has_backup_name;
-    if (may_be_backup && !has_backup_name &&
-        std::ranges::count(found.files, original, &SeriesFile::path) > 0) {
-      found.copies.push_back(path);
-    } else if (may_be_backup || has_backup_name) {
-      found.problem = Status(error.code(), "a file in " + directory +
-                                               " may hold later writes. If it is no backup, move "
-                                               "it away, or name the files of the series. " +
-                                               error.message());
+    if (may_be_backup || has_backup_name) {
+      found.problem = Status(has_backup_name ? error.code() : Code::kUsage,
+                             "a file in " + directory +
+                                 " may hold later writes. If it is no backup, move "
+                                 "it away, or name the files of the series. " +
+                                 error.message());
     }
   }
   std::ranges::sort(found.files, {}, [](const SeriesFile& file) {

@@ -17,8 +17,6 @@ struct SeriesFile {
 struct BackupDirectory {
   std::vector<SeriesFile> files = {};  ///< Ascending by first slot, longest first.
   std::vector<std::string> subdirectories = {};
-  /// Unreadable files that are named like one of `files` plus one ending, such as ".gz".
-  std::vector<std::string> copies = {};
   /// Is not ok if the directory is unreadable, or an unreadable file in it may be a backup.
   Status problem = {};
   bool has_backups = false;  ///< There are `files`, or unreadable files named *.cairn.

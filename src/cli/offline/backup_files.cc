@@ -92,9 +92,6 @@ Result<std::vector<SeriesFile>> ListSeries(const std::string& path, bool is_end)
                          " is a directory without backups or archive files; name what `cairn "
                          "backup` or `cairn server --archive` wrote");
   }
-  for (const std::string& copy : directory.copies) {
-    std::cerr << "note: skipping " << copy << ", which is named like a copy of a backup\n";
-  }
   Result<std::vector<SeriesFile>> series = OrderSeries(directory);
   if (series.ok() && is_end) {
     // The job's other subdirectories may hold the writes that a restore has dropped.
