@@ -252,7 +252,7 @@ class Lecture(AtThePage):
 
         steps = self.browser.run(self.STEPS)
         self.assertIn(f"The client gets no acknowledgement of its write (pay=100) from node {leader}", str(steps))
-        self.assertIn("(</script><img src=x>=a\\u{202e}b)", "".join(sentence for _, sentence, _ in steps))
+        self.assertIn("(</script><img src=x>=a\\xe2\\x80\\xaeb)", "".join(sentence for _, sentence, _ in steps))
         file = self.config.parent / "cairn-recording.html"
         self.browser.download_to(file.parent)
         self.browser.click("#save")

@@ -73,7 +73,8 @@ class BackupReplacement(ProcessTest):
         self.write(260)
         self.let_the_policy_prune("--drop-hashes")
         size = self.ok("backup", "verify", after, "--json").json["last"] + 1
-        self.assertEqual(self.cluster.cairn("head", "--since", str(size), *self.accept).code, 3)
+        wait_until("the hashes are dropped",
+                   lambda: self.cluster.cairn("head", "--since", str(size), *self.accept).code == 3)
         self.assert_kept(DROPPED)
         self.back_up(file=after)
         self.damage(500)

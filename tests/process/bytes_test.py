@@ -80,7 +80,7 @@ class Bytes(SharedClusterTest):
             self.assertEqual(done.code, code, done.err)
             if code == 2:
                 self.assertRegex(done.err, "limit|empty")
-                self.assertEqual(len(done.err.splitlines()), 1, done)
+                self.assertEqual(len(done.err.partition("Usage: ")[0].splitlines()), 1, done)
         self.assertEqual(cluster.get("limit"), b"before")
         self.assertEqual(cluster.get("k" * MAX_KEY), b"v")
         for verb in ("get", "del"):

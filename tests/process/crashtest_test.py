@@ -419,7 +419,7 @@ class CrashtestMistakes(CrashtestCase):
                 ("--timeout 100ms -- sleep 600", "did not end"),
                 ("--timeout 0 -- true", "not a valid timeout"),
                 ("--faults before,lost -- true", 'there is no fault "lost"'),
-                ("--faults '' -- true", "there is no fault"),
+                ("--faults '' -- true", "the value is empty"),
                 ("--faults stale -- cairn put k v", "has no crash point"),
                 ("--prefix other -- cairn put k v", 'under the prefix "other"'),
                 ("--setup false -- true", "--setup fails (exit 1)"),
@@ -440,7 +440,7 @@ class CrashtestMistakes(CrashtestCase):
                 ("--point 1:before --service false -- sleep 600", "--service exited with 1"),
                 ("--service 'sleep 600' --timeout 100ms -- sleep 600", "has printed nothing"),
                 *((f"--point '{point}' -- true", "not a crash point")
-                  for point in ("", "2", "0:after", "1:x"))):
+                  for point in ("2", "0:after", "1:x"))):
             done = self.crashtest(2, *shlex.split(words))
             self.assertIn(message, done.err)
             if kept := re.search(r"(?:is|are) in (\S*/cairn-crashtest-\w+)", done.err):

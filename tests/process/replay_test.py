@@ -107,7 +107,7 @@ class Replay(ProcessTest):
         labels = [
             cell["label"] or "" for cell in self.steps()[-1]["disks"][str(leader)]["cells"].values()
         ]
-        self.assertIn('</script><!--=\\"RECORDING\\"\\u{202e}', labels)
+        self.assertIn('</script><!--=\\"RECORDING\\"\\xe2\\x80\\xae', labels)
         self.assertRegex("\n".join(labels), r'(?m)^big="(\\xff)+"... \(1048576 bytes\)$')
         self.assertLess(self.recorder.file.stat().st_size, 400_000)
 

@@ -27,7 +27,7 @@ OPTION_SAMPLES = {"--after": "monday.head", "--head": "tuesday.head", "--value":
 OUTPUT_OPTIONS = {"--out", "--receipt", "--proof", "--html", "--junit"}
 
 
-class WithBackups(SharedClusterTest):
+class _WithBackups(SharedClusterTest):
     """`samples` has files under the names that the examples in the help use."""
 
     size = 1
@@ -71,7 +71,7 @@ class WithBackups(SharedClusterTest):
         cls.samples[name] = done.out
 
 
-class WholeFiles(WithBackups):
+class WholeFiles(_WithBackups):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -141,7 +141,7 @@ class WholeFiles(WithBackups):
         self.assertEqual(swept, set(OPTION_SAMPLES))
 
 
-class WholeDirectories(WithBackups):
+class WholeDirectories(_WithBackups):
     READERS = (("verify", "d"), ("backup", "verify", "d"), ("restore", "d", "--out", "out"),
                ("backup", "next", "--after", "d"))
 

@@ -26,7 +26,7 @@ class TimeoutTest : public ::testing::Test {
 TEST_F(TimeoutTest, TheFlagCountsMoreThanTheVariableAndThatMoreThanFiveSeconds) {
   EXPECT_EQ(Of(std::nullopt).value(), 5 * kSecond);
   ::setenv("CAIRN_TIMEOUT", "", 1);
-  EXPECT_EQ(Of(std::nullopt).value(), 5 * kSecond);
+  EXPECT_EQ(Of(std::nullopt).status().code(), Code::kUsage);
   ::setenv("CAIRN_TIMEOUT", "0.25", 1);
   EXPECT_EQ(Of(std::nullopt).value(), 250'000U);
   ::setenv("CAIRN_TIMEOUT", "1m30s", 1);

@@ -119,7 +119,7 @@ TEST_F(RetentionVerbsTest, NodesThatKeepTheirBlocksAreNamed) {
            "node 3 prunes later: it does not answer\n"))
       << out_;
   ASSERT_EQ(Cairn({"prune", "--yes", "--json"}), 8) << out_;
-  EXPECT_TRUE(Said(R"("base":21,"pending_nodes":[2,3]})")) << out_;
+  EXPECT_TRUE(Said(R"("base":21,"pending_nodes":[2,3],"message":"pruned values remain)")) << out_;
   ASSERT_EQ(Cairn({"prune", "--yes", "--json", "--no-wait"}), 0) << out_;
   EXPECT_TRUE(Said(R"("base":21,"pending_nodes":null})")) << out_;
 }
