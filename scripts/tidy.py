@@ -93,7 +93,7 @@ FILE_WRITERS = tuple("src/cli/" + name for name in (
     "offline/new_cluster.cc", "offline/new_directories.cc", "offline/output_directory.cc",
     "dev/background.cc", "dev/dev_file.cc", "dev/dev_members.cc", "dev/dev_nodes.cc",
     "dev/dev_page_server.cc", "crashtest/crash_report.cc", "crashtest/crash_run.cc",
-    "crashtest/etcd_forwarder.cc", "crashtest/point_runner.cc", "crashtest/test_cluster.h"))
+    "crashtest/etcd_forwarder.cc", "crashtest/point_runner.cc", "crashtest/test_cluster."))
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 TEST = re.compile(r"^\s*(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+)\s*(?:,\s*(\w+))?")

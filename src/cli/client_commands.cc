@@ -11,7 +11,7 @@
 #include "cli/admin/verify_cluster.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/command.h"
-#include "cli/crashtest/crashtest.h"
+#include "cli/crashtest/crashtest_command.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_commands.h"
 #include "cli/proofs/proof_commands.h"

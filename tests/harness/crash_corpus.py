@@ -1,4 +1,5 @@
-"""The applications in tests/crashtest. Each takes one argument: setup, check, buggy or correct."""
+"""The applications in tests/crashtest. Each takes one argument: setup, check, buggy or correct.
+A service also takes scenario, which is the command beside it."""
 
 import pathlib
 import shlex
@@ -11,20 +12,24 @@ class Application(typing.NamedTuple):
     file: str
     fault: str  # It exposes the bug.
     tool: str
-    point: str = ""  # The options for one failing point, if CI runs the application.
+    point: str = ""  # The options that select a failing point, if CI runs the application.
     endpoints: int = 1
     hangs: bool = False  # The bug makes the application wait for ever.
+    is_service: bool = False
+    check_exit_code: int = 1  # At a point that the bug fails.
 
     def is_exposed_by(self, point):
         """Returns whether this point of a JSON report has failed because of the bug."""
-        expected = (self.fault, "timed_out" if self.hangs else "failed", 1)
+        expected = (self.fault, "timed_out" if self.hangs else "failed", self.check_exit_code)
         return (point["crash"], point["result"], point.get("check_exit_code")) == expected
 
     def words(self, mode, *options, command=None):
         """Returns the arguments of `cairn crashtest`."""
         command = command or [str(FOLDER / self.file)]
+        service = ["--service", shlex.join([*command, mode])] if self.is_service else []
         return ["--endpoints", str(self.endpoints), "--setup", shlex.join([*command, "setup"]),
-                "--check", shlex.join([*command, "check"]), *options, "--", *command, mode]
+                "--check", shlex.join([*command, "check"]), *service, *options,
+                "--", *command, "scenario" if service else mode]
 
 
 CORPUS = (
@@ -50,6 +55,16 @@ CORPUS = (
     Application("refund.py", "late", "python3", "--point 1:late", endpoints=3),
     Application("version.sh", "overtake", "etcdctl", "--point 1:overtake", endpoints=3),
     Application("settings.py", "freeze", "python3", "--point 1:freeze", endpoints=3, hangs=True),
+    Application("fragile.py", "before", "python3", "--point 1:before", is_service=True,
+                check_exit_code=0),
+    Application("progress.sh", "before", "curl", "--faults before"),
+    Application("nightly.sh", "kill", "etcdctl", "--point 2:kill", hangs=True),
+    Application("takeover.py", "lease", "python3", "--point 3:lease --settle 6"),
+    Application("one_read.py", "stall", "python3", "--point 2:stall", is_service=True),
+    Application("silent.py", "freeze", "python3", """--point 1:freeze --call 'put "mode"'""",
+                is_service=True),
+    Application("resume.py", "rollback", "python3", "--point 1:rollback --settle 6",
+                is_service=True),
     Application("stock", "lease", "go"),
     Application("routes", "watch", "go"),
     Application("visits.cjs", "after", "npm"),

@@ -11,12 +11,13 @@ from harness.crashtest_case import CrashtestCase
 from harness.tools import require
 
 # The points mostly wait, so several can share a processor.
-CONCURRENT_POINTS = 6
+CONCURRENT_POINTS = 8
 
 
 class CrashtestCorpus(CrashtestCase):
     def run_point(self, application, mode):
-        timeout = ["--timeout", "20s"] if application.hangs and mode == "buggy" else []
+        waits = mode == "buggy" and (application.hangs or application.is_service)
+        timeout = ["--timeout", "20s"] if waits else []
         words = application.words(mode, "--json", *timeout, *shlex.split(application.point))
         return run_cairn("crashtest", *words, environment=self.environment, cwd=self.folder,
                          patience=5 * PATIENCE)
@@ -24,7 +25,7 @@ class CrashtestCorpus(CrashtestCase):
     def test_each_fault_finds_its_bug_and_passes_the_correct_twin(self):
         # The applications that hang take longest, so they start first.
         applications = sorted((each for each in CORPUS if each.point),
-                              key=lambda each: not each.hangs)
+                              key=lambda each: not (each.hangs or each.is_service))
         for application in applications:
             require(application.tool)
         self.environment["ETCDCTL_COMMAND_TIMEOUT"] = "5s"  # An outage must outlast it.
@@ -35,7 +36,7 @@ class CrashtestCorpus(CrashtestCase):
             with self.subTest(application.file, mode=mode):
                 done = run.result()
                 self.assertEqual(done.code, 3 if mode == "buggy" else 0, done)
-                [point] = done.json["points"]
+                point = done.json["points"][-1]
                 if mode == "buggy":
                     self.assertTrue(application.is_exposed_by(point), done)
                 else:

@@ -43,7 +43,7 @@ class CrashtestGuide(CrashtestCase):
 
     def test_the_repeated_increment_is_found_and_can_be_reproduced(self):
         (self.folder / "visit.sh").write_text(self.buggy)
-        process = self.start("exec sh visit.sh", "--jobs", "6")
+        process = self.start("exec sh visit.sh", "--jobs", "8")
         printed = process.communicate(timeout=5 * PATIENCE)[0]
         [root] = self.kept()
         printed = printed.replace("sh -c 'exec sh visit.sh'", "sh visit.sh")
@@ -56,13 +56,14 @@ class CrashtestGuide(CrashtestCase):
         [point] = self.crashtest(3, "--json", *repeat).json["points"]
         self.assertIn('put "visits" = "2"',
                       run_cairn("inspect", point.pop("folder") + "/node1").text)
+        self.assertGreater(point.pop("recovery_seconds"), 0)
         self.assertEqual(point, {"write": 1, "crash": "after", "request": 'put "visits"',
-                                 "result": "failed", "exit_code": 1})
+                                 "result": "failed", "exit_code": 1, "interventions": []})
 
     def test_the_fixed_script_passes_all_faults(self):
         (self.folder / "visit.sh").write_text(self.fixed)
-        done = self.crashtest(0, "--faults", "all,kill", "--jobs", "7", *self.words)
-        self.assertIn("7 of 7 crash points passed\n", done.text)
+        done = self.crashtest(0, "--faults", "all,kill", "--jobs", "9", *self.words)
+        self.assertRegex(done.text, "slowest recovery took .*\n9 of 9 crash points passed\n")
         self.assertEqual(self.kept(), [])
 
     def test_the_ci_job_injects_faults_only_between_the_marks(self):
@@ -72,10 +73,12 @@ class CrashtestGuide(CrashtestCase):
         self.crashtest(0, *words.split())
         cases = ElementTree.parse(self.folder / "crashtest.xml").iter("testcase")
         self.assertEqual([(case.get("name"), [child.tag for child in case]) for case in cases],
-                         [(f'1:{fault} put "orders/17" after mark 1', [])
+                         [(f'1:{fault} put "orders/17" after mark 1', ["system-out"])
                           for fault in ("before", "after", "timeout", "outage")] +
                          [(f"fault {fault}", ["skipped"])
-                          for fault in ("kill", "late", "overtake", "freeze")])
+                          for fault in ("kill", "rollback", "late", "overtake", "freeze")] +
+                         [("calls outside --prefix or the marks", ["skipped"]),
+                          ("not applicable to these calls", ["skipped"])])
 
 
 class CrashtestFaults(CrashtestCase):
@@ -133,7 +136,7 @@ class CrashtestFaults(CrashtestCase):
         done = self.crashtest(3, "--faults", "lease", "--settle", "0", "--check", "cairn get k",
                               "--", "cairn", "put", "k", "v", "--ttl", "1h")
         self.assertRegex(done.text, "(?s)held until the test revokes a lease of 3600 s ... FAILED.*"
-                                    "-- the test revokes lease .*-- lease .* ends")
+                                    "-- the test revokes a lease .*-- lease .* ends")
 
     def test_a_lease_is_lost_at_its_first_keep_alive_even_if_the_command_ends_sooner(self):
         require("etcdctl")
@@ -169,6 +172,12 @@ class CrashtestFaults(CrashtestCase):
             until grep -q PUT events; do sleep 0.05; done
             cairn crashtest --begin; etcdctl put k 2; cairn crashtest --end
             until grep -q compacted events; do sleep 0.05; done; grep "no leader" events""")
+
+    def test_the_store_returns_with_the_data_of_the_setup_and_then_empty(self):
+        self.crashtest(0, "--point", "1:rollback", "--setup", "cairn put a 1", "--check",
+                       "cairn put c 1; cairn get '' --prefix --keys-only | xargs >>seen",
+                       "--", "cairn", "put", "b", "1")
+        self.assertEqual(self.seen(), ["a c", "c"])
 
     def test_a_closed_watch_gives_no_points(self):
         require("etcdctl")
@@ -237,11 +246,21 @@ class CrashtestSuites(CrashtestCase):
         done = self.crashtest(3, "--faults", "before", "--", "sh", "-c", script)
         self.assertRegex(done.text, '(?s)> [^\n]* put "k" = "2".* --mark 1 ')
 
-    def test_only_two_calls_of_a_name_are_points_unless_all_are_asked_for(self):
-        script = "for i in 1 2 3; do cairn put k $i; done"
-        self.assertEqual(len(self.requests("--jobs", "2", "--", "sh", "-c", script)), 2)
-        self.assertEqual(
-            len(self.requests("--jobs", "3", "--all-calls", "--", "sh", "-c", script)), 3)
+    def test_of_many_calls_of_a_name_the_first_two_and_the_last_are_points(self):
+        def writes(count, *words):
+            script = f"yes 'put k v' | head -n {count} | cairn batch"
+            return self.crashtest(0, "--json", "--faults", "before", "--jobs", "3", *words,
+                                  "--", "sh", "-c", script).json
+
+        self.assertEqual([point["write"] for point in writes(4)["points"]], [1, 2, 3, 4])
+        report = writes(61, "--junit", "out.xml")
+        self.assertEqual([point["write"] for point in report["points"]], [1, 2, 61])
+        [omission] = report["left_out"]
+        self.assertIn("--all-calls adds 58", omission)
+        self.assertIn(omission, (self.folder / "out.xml").read_text())
+        process = self.start("yes 'put k v' | head -n 61 | cairn batch", "--faults", "before",
+                             "--all-calls")
+        self.assertIn("; 61 crash points; ", process.stdout.readline())
 
     def test_a_fault_that_is_never_injected_fails_the_test(self):
         done = self.crashtest(3, "--faults", "before,outage", "--prefix", "k", "--", "sh", "-c",
@@ -351,10 +370,18 @@ class CrashtestServices(CrashtestCase):
                        f"echo command >>seen; until {self.ASK}; do sleep 0.1; done")
         self.assertEqual(self.seen(), 2 * ["command", "start"] + 2 * ["command"] + ["start start"])
 
-    def test_a_service_that_exits_is_restarted_and_the_check_is_repeated(self):
+    def test_a_restart_of_a_service_is_reported_and_needs_an_excuse(self):
         service = 'curl -sf "$CAIRN_HTTP_URL/put?key=up" -d yes && exec sleep 600'
-        self.crashtest(0, "--point", "1:before", "--settle", "1h", "--service", service,
-                       "--check", "cairn get up && ! mkdir once", "--", "true")
+        words = ("--settle", "1h", "--service", service, "--junit", "out.xml",
+                 "--check", "cairn get up && ! mkdir $CAIRN_RUN_DIR/once", "--", "true")
+        done = self.crashtest(3, "--point", "1:before", *words)
+        self.assertRegex(done.text, r"(?s)FAILED \(a service exited\).*pass --supervised")
+        log = self.crashtest(0, "--point", "1:before", "--supervised", *words).text
+        report = self.crashtest(0, "--point", "1:outage", "--call", 'put "up"', "--outage", "8s",
+                                "--json", *words).text
+        for text in (log, report, (self.folder / "out.xml").read_text()):
+            self.assertRegex(text, r"service 1 exits with \d+, and the test starts it again")
+            self.assertIn("the check fails, and the test repeats it", text)
 
     def test_the_check_waits_for_a_lease_that_is_no_longer_renewed(self):
         service = """lease=$(cairn lease grant 8s); lease=${lease%% *}
@@ -434,7 +461,8 @@ class CrashtestMistakes(CrashtestCase):
                 (f"--etcd-port {port} --endpoints 3 -- true", "names only one endpoint"),
                 ("--endpoints 2 -- true", "--endpoints"),
                 ("--faults late -- true", "late needs --endpoints 3"),
-                ("--point 1:freeze -- true", "freeze needs --endpoints 3"),
+                ("--point 1:rollback -- true", "rollback needs --check"),
+                ("--supervised -- true", "requires --service"),
                 ("--service ./missing -- sleep 600", "--service exited with 127"),
                 ("--service true -- sleep 600", "must run in the foreground"),
                 ("--point 1:before --service false -- sleep 600", "--service exited with 1"),

@@ -111,12 +111,13 @@ std::optional<int> Application::Reap(std::optional<SupervisedCommand>* process) 
 
 Status Application::Poll() {
   is_interrupted_ = TakeInterrupt() != 0 || is_interrupted_;
-  exit_code_ = Reap(&foreground_).value_or(exit_code_);
   const Micros now = system::MonotonicNow();
+  exit_time_ = foreground_ ? now : exit_time_;
+  exit_code_ = Reap(&foreground_).value_or(exit_code_);
   for (std::size_t i = 0; i < services_.size(); ++i) {
     Service& service = services_[i];
     if (const std::optional<int> code = Reap(&service.process); code && !are_services_stopped_) {
-      service_exit_ = code;
+      service_exits_[i] = *code;
       service.starts_at = now + kServiceRestartDelay;
     }
     if (!service.process && !are_services_stopped_ && now >= service.starts_at) {

@@ -2,6 +2,7 @@
 // Runs the user's processes in one run of a crash test: the services, and one foreground process
 // (the set-up, the command or the check). A service that exits is restarted.
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -49,8 +50,12 @@ class Application {
   [[nodiscard]] bool has_running_service() const;
   /// Returns the exit code of the last foreground process.
   [[nodiscard]] int exit_code() const { return exit_code_; }
-  /// Returns the exit code of the last service that exited by itself since the previous call.
-  [[nodiscard]] std::optional<int> TakeServiceExit() { return std::exchange(service_exit_, {}); }
+  /// Returns when the last foreground process ended.
+  [[nodiscard]] Micros exit_time() const { return exit_time_; }
+  /// Returns the index and exit code of each service that exited by itself since the previous call.
+  [[nodiscard]] std::map<std::size_t, int> TakeServiceExits() {
+    return std::exchange(service_exits_, {});
+  }
 
  private:
   struct Service {
@@ -70,8 +75,9 @@ class Application {
   Micros deadline_ = 0;
   Micros suspended_at_ = 0;
   int exit_code_ = 0;
+  Micros exit_time_ = 0;
   std::vector<Service> services_;
-  std::optional<int> service_exit_;
+  std::map<std::size_t, int> service_exits_;
   bool are_services_stopped_ = false;
   std::optional<Micros> aborted_at_;
   bool is_interrupted_ = false;

@@ -17,7 +17,9 @@ namespace {
 
 constexpr std::size_t kMaxPointsPerFault = 100;
 constexpr std::uint64_t kMaxCallNumber = 1'000'000;
-constexpr int kMaxPointsPerName = 2;
+/// A test with at most this many points has all its calls tested.
+constexpr std::size_t kFewPoints = 60;
+constexpr int kFirstPointsPerName = 2;
 
 const FaultSpec* FindFaultSpec(std::string_view name) {
   const auto spec = std::ranges::find(AllFaultSpecs(), name, &FaultSpec::name);
@@ -38,6 +40,59 @@ std::set<std::string> MaskedCallNames(const CrashRun& run) {
     }
   }
   return names;
+}
+
+struct Candidate {
+  CrashPoint point;
+  int call_index = 0;
+  bool is_early = false;  // It is among the first points of its fault and name.
+  bool is_last = false;
+};
+
+/// Lists each fault at each call of `run` to which it applies.
+std::vector<Candidate> ListCandidates(const CrashRun& run, const std::set<Fault>& faults,
+                                      const std::shared_ptr<const Baseline>& baseline) {
+  std::vector<Candidate> candidates;
+  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> occurrences;  // By mark and name.
+  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> counts;
+  for (int index = 0; index < run.calls_size(); ++index) {
+    const CallRecord& call = run.calls(index);
+    if (call.number() == 0 || (run.marks() > 0 && call.mark() == 0)) {
+      continue;
+    }
+    const std::string name = baseline->names.StableName(call.name());
+    const std::uint32_t occurrence = ++occurrences[{call.mark(), name}];
+    for (const Fault fault : faults) {
+      if (FaultAppliesTo(fault, call)) {
+        // Only the first keep-alive of each lease has a number, and each of them is a point.
+        const bool is_early = ++counts[{fault, call.mark(), name}] <= kFirstPointsPerName ||
+                              call.kind() == crashtest::KEEP_ALIVE;
+        candidates.push_back(
+            {{fault, call.kind(), call.number(), name, occurrence, call.mark(), baseline},
+             index,
+             is_early});
+      }
+    }
+  }
+  return candidates;
+}
+
+/// Removes the later calls of a name that the second run has not made, such as those of a polling
+/// loop, because most runs would not reach them. Then marks each name's last call.
+void MarkLastCalls(const CrashRun& second, const Baseline& baseline, bool all_calls,
+                   std::vector<Candidate>* candidates) {
+  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> made;
+  for (const CallRecord& call : second.calls()) {
+    made[{call.mark(), baseline.names.StableName(call.name())}] += call.number() != 0 ? 1 : 0;
+  }
+  std::erase_if(*candidates, [&](const Candidate& each) {
+    return !all_calls && !each.is_early &&
+           each.point.occurrence > made[{each.point.mark, each.point.name}];
+  });
+  std::set<std::tuple<Fault, std::uint32_t, std::string>> seen;
+  for (auto each = candidates->rbegin(); each != candidates->rend(); ++each) {
+    each->is_last = seen.insert({each->point.fault, each->point.mark, each->point.name}).second;
+  }
 }
 
 }  // namespace
@@ -67,18 +122,22 @@ const std::vector<FaultSpec>& AllFaultSpecs() {
        "All watches broke before the write, and the history was compacted before they could resume."},
       {Fault::kLateWatch, "late-watch", {WATCH}, false, "starts late", "watch",
        "The watch started late, while other calls went on."},
+      {Fault::kStall, "stall", {READ}, true, "node stalls", "read",
+       "From this read on, the node answered no read or write for a while. Open watches stayed healthy."},
       {Fault::kOutage, "outage", {READ, WRITE, WATCH}, true, "node cut off", "call",
        "From this call on, a node had no majority: its calls waited and failed, and watches stayed "
        "open but quiet unless they required a leader."},
       {Fault::kStale, "stale", {READ}, false, "stale result",
        "serializable read of a key that has changed",
        "The serializable read saw its keys before their last change, as at a follower that lags."},
+      {Fault::kRollBack, "rollback", {WRITE}, true, "applied, store rolled back", "write",
+       "After the write, the store returned with older data and a lower revision, as after a restore."},
       {Fault::kLate, "late", {WRITE}, false, "timed out, applied late", "write at etcd's API",
        "The write timed out. Reads did not see it, and it was applied just before the next write."},
       {Fault::kOvertake, "overtake", {WRITE}, false, "timed out, applied last",
        "write at etcd's API", "The write timed out, and was applied after all later writes."},
-      {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, false, "node frozen", "call at etcd's API",
-       "From this call on, a node accepted connections and answered nothing."},
+      {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, true, "node frozen", "call at etcd's API",
+       "From this call on, a node kept its connections open, and answered nothing on them."},
   };
   // clang-format on
   return kSpecs;
@@ -117,8 +176,14 @@ bool CrashPoint::Matches(const CallRecord& call) const {
                                : MatchesPattern(MaskLongNumbers(call.name()), name);
 }
 
-Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
-                                    bool has_three_endpoints) {
+std::string_view MissingOption(Fault fault, const FaultContext& context) {
+  const bool needs_endpoints = fault == Fault::kLate || fault == Fault::kOvertake;
+  return needs_endpoints && !context.has_three_endpoints   ? "--endpoints 3"
+         : fault == Fault::kRollBack && !context.has_check ? "--check"
+                                                           : "";
+}
+
+Result<std::set<Fault>> ParseFaults(const std::string& list, const FaultContext& context) {
   std::set<Fault> faults;
   std::istringstream items(list + ",");
   for (std::string item; std::getline(items, item, ',');) {
@@ -129,9 +194,10 @@ Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
                            JoinAllFaultNames());
     }
     for (const FaultSpec& spec : AllFaultSpecs()) {
-      const bool is_in_all = spec.fault == Fault::kKill   ? has_check
-                             : spec.fault == Fault::kLate ? has_three_endpoints
-                                                          : spec.fault < Fault::kLate;
+      const bool is_in_all = spec.fault == Fault::kKill     ? context.has_check
+                             : spec.fault == Fault::kLate   ? context.has_three_endpoints
+                             : spec.fault == Fault::kFreeze ? context.has_service
+                                                            : spec.fault < Fault::kRollBack;
       if (name == spec.name || (name == "all" && is_in_all)) {
         faults.insert(spec.fault);
       }
@@ -160,44 +226,33 @@ CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
   const auto baseline = std::make_shared<Baseline>();
   baseline->names = CallNames(MaskedCallNames(first), MaskedCallNames(second));
   baseline->ended_leases = std::max(first.ended_leases(), second.ended_leases());
-  CrashPlan plan;
-  std::map<Fault, std::vector<std::pair<int, CrashPoint>>> candidates;  // With the call's index.
-  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> occurrences;  // By mark and name.
-  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> points_per_name;
-  for (int index = 0; index < first.calls_size(); ++index) {
-    const CallRecord& call = first.calls(index);
-    baseline->has_failed_write |= call.kind() == crashtest::WRITE && call.has_failed();
-    if (call.number() == 0 || (first.marks() > 0 && call.mark() == 0)) {
-      continue;
-    }
-    const std::string name = baseline->names.StableName(call.name());
-    const std::uint32_t occurrence = ++occurrences[{call.mark(), name}];
-    for (const Fault fault : faults) {
-      if (!FaultAppliesTo(fault, call)) {
-        continue;
-      }
-      // Only the first keep-alive of each lease has a number, and each of them is a point.
-      if (all_calls || call.kind() == crashtest::KEEP_ALIVE ||
-          ++points_per_name[{fault, call.mark(), name}] <= kMaxPointsPerName) {
-        candidates[fault].push_back(
-            {index, {fault, call.kind(), call.number(), name, occurrence, call.mark(), baseline}});
-      } else {
-        ++plan.repeated_points;
-      }
-    }
+  baseline->has_failed_write = std::ranges::any_of(first.calls(), [](const CallRecord& call) {
+    return call.kind() == crashtest::WRITE && call.has_failed();
+  });
+  std::vector<Candidate> candidates = ListCandidates(first, faults, baseline);
+  const std::size_t all_points = candidates.size();
+  MarkLastCalls(second, *baseline, all_calls, &candidates);
+  if (!all_calls && candidates.size() > kFewPoints) {
+    std::erase_if(candidates,
+                  [](const Candidate& each) { return !each.is_early && !each.is_last; });
+  }
+  CrashPlan plan{.points = {},
+                 .possible_points = candidates.size(),
+                 .repeated_points = all_points - candidates.size(),
+                 .not_applicable = faults};
+  std::map<std::pair<Fault, bool>, std::vector<Candidate>> groups;  // Last calls come first.
+  for (const Candidate& each : candidates) {
+    groups[{each.point.fault, !each.is_last}].push_back(each);
+    plan.not_applicable.erase(each.point.fault);
   }
   std::map<std::pair<int, Fault>, CrashPoint> chosen;
-  for (const Fault fault : faults) {
-    const auto& fault_points = candidates[fault];
-    const std::size_t count = std::min(fault_points.size(), kMaxPointsPerFault);
+  std::map<Fault, std::size_t> taken;
+  for (const auto& [key, group] : groups) {
+    const std::size_t count = std::min(group.size(), kMaxPointsPerFault - taken[key.first]);
+    taken[key.first] += count;
     for (std::size_t i = 0; i < count; ++i) {
-      const auto& [index, point] =
-          fault_points[i * (fault_points.size() - 1) / std::max<std::size_t>(count - 1, 1)];
-      chosen[{index, fault}] = point;
-    }
-    plan.possible_points += fault_points.size();
-    if (fault_points.empty()) {
-      plan.not_applicable.insert(fault);
+      const Candidate& each = group[i * (group.size() - 1) / std::max<std::size_t>(count - 1, 1)];
+      chosen[{each.call_index, key.first}] = each.point;
     }
   }
   for (const auto& [order, point] : chosen) {

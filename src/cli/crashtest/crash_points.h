@@ -27,13 +27,14 @@ enum class Fault : std::uint8_t {
   kWatch,      ///< All watches break before a write, and can resume only after it.
   kCompact,    ///< Like kWatch, and the history is compacted before they can resume.
   kLateWatch,  ///< A watch starts late, while other calls go on.
+  kStall,      ///< No call is answered for a while, but the watches stay healthy.
   kOutage,     ///< The node has no majority from this call on.
   kStale,      ///< A serializable read returns old values, as from a follower that lags.
-  // The faults from here on need three endpoints.
-  kLate,  ///< A write times out, and is applied just before the next write.
-  // `--faults all` omits these two: they fail most applications that use their library's defaults.
+  kRollBack,   ///< The store returns with a lower revision.
+  // The faults from here on apply only to etcd's API.
+  kLate,      ///< A write times out, and is applied just before the next write.
   kOvertake,  ///< A write times out, and is applied after all later writes.
-  kFreeze,    ///< The node accepts connections and answers nothing.
+  kFreeze,    ///< An endpoint answers nothing; if it is the only one, its open connections.
 };
 
 struct FaultSpec {
@@ -76,10 +77,19 @@ struct CrashPoint {
   [[nodiscard]] bool Matches(const CallRecord& call) const;
 };
 
-/// Parses a list such as "before,lease". `all` includes `kill` only with a check, `late` only with
-/// three endpoints, and never `overtake` or `freeze`.
-[[nodiscard]] Result<std::set<Fault>> ParseFaults(const std::string& list, bool has_check,
-                                                  bool has_three_endpoints);
+/// The options of a test on which its faults depend.
+struct FaultContext {
+  bool has_check = false;
+  bool has_service = false;
+  bool has_three_endpoints = false;
+};
+
+/// Returns the option without which the fault can't be tested, or "" if the test has all it needs.
+[[nodiscard]] std::string_view MissingOption(Fault fault, const FaultContext& context);
+/// Parses a list such as "before,lease". `all` omits faults that need a missing option, and those
+/// that a correct application need not survive.
+[[nodiscard]] Result<std::set<Fault>> ParseFaults(const std::string& list,
+                                                  const FaultContext& context);
 /// Parses a point such as "2:after". `name` and `mark` are the values of --call and --mark.
 [[nodiscard]] Result<CrashPoint> ParseCrashPoint(const std::string& arg, const std::string& name,
                                                  std::uint32_t mark);
@@ -91,8 +101,9 @@ struct CrashPlan {
   std::set<Fault> not_applicable;
 };
 
-/// Plans the points for the calls of `first`; both runs must be without a fault. A fault with more
-/// than 100 points gets an even sample that includes its first and last point.
+/// Plans the points for the calls of `first`; both runs must be without a fault. If there are many,
+/// keeps the first two and the last call of each name, unless `all_calls`. A fault that still has
+/// more than 100 points gets an even sample, in which the last calls have priority.
 [[nodiscard]] CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
                                         const std::set<Fault>& faults, bool all_calls);
 

@@ -7,6 +7,7 @@
 #include <deque>
 #include <fstream>
 #include <numeric>
+#include <set>
 
 #include "base/text/input_error.h"
 #include "base/text/plural.h"
@@ -170,6 +171,7 @@ std::string FormatReproCommand(const RunOptions& options, const CrashPoint& poin
   add(!options.check.empty(), "--check", options.check);
   add(options.etcd_port != 0, "--etcd-port", std::to_string(options.etcd_port));
   add(options.endpoints != 1, "--endpoints", std::to_string(options.endpoints));
+  line += options.is_supervised ? " --supervised" : "";
   add(options.outage.has_value(), "--outage", seconds(options.outage.value_or(0)));
   add(options.settle != RunOptions().settle, "--settle", seconds(options.settle));
   add(options.timeout != RunOptions().timeout, "--timeout", seconds(options.timeout));
@@ -197,6 +199,23 @@ std::string DescribeProcessOutput(const char* process_name, int code, const std:
                      lines.empty() ? ", without output" : "; its output ends with:", lines);
 }
 
+bool HasUnexcusedServiceExit(const RunOptions& options, const CrashRun& run) {
+  return run.has_restarted_service() && !run.allows_failure() && !options.is_supervised;
+}
+
+/// Returns each distinct intervention once, in order, with the number of its repetitions.
+std::vector<std::string> SummarizeInterventions(const CrashRun& run) {
+  std::vector<std::string> lines;
+  std::set<std::string> seen;
+  for (const std::string& act : run.interventions()) {
+    if (seen.insert(act).second) {
+      const auto count = std::ranges::count(run.interventions(), act);
+      lines.push_back(count > 1 ? fmt::format("{} ({} times)", act, count) : act);
+    }
+  }
+  return lines;
+}
+
 const char* ExplainCrashRun(const CrashPoint& point, const CrashRun& run) {
   if (run.is_reached()) {
     return point.fault == Fault::kAfter && run.is_variant()
@@ -222,7 +241,11 @@ std::string FormatFailureDetails(const RunOptions& options, const CrashPoint& po
   if (!options.check.empty()) {
     details += DescribeProcessOutput("check", run.check_exit_code(), folder + kCheckOutputFile);
   }
-  if (run.is_failover() && run.exit_code() != 0) {
+  if (HasUnexcusedServiceExit(options, run)) {
+    details +=
+        "  A service must survive this fault. If a supervisor restarts it in production, pass "
+        "--supervised.\n";
+  } else if (run.is_failover() && run.exit_code() != 0) {
     details += "  The cluster was available at another endpoint, so the command must exit 0.\n";
   } else if (options.check.empty() && run.allows_failure() &&
              run.exit_code() != kTimedOutExitCode) {
@@ -248,7 +271,8 @@ std::string DescribeVerdict(Verdict verdict, const CrashPoint& point, const Cras
     case Verdict::kFailed:
       return run.check_exit_code() != 0
                  ? fmt::format("FAILED (check: exit {})", run.check_exit_code())
-                 : fmt::format("FAILED (exit {})", run.exit_code());
+             : run.exit_code() != 0 ? fmt::format("FAILED (exit {})", run.exit_code())
+                                    : "FAILED (a service exited)";
     case Verdict::kTimedOut:
       return "TIMED OUT";
     case Verdict::kNotReached:
@@ -294,9 +318,11 @@ Verdict JudgeRun(const RunOptions& options, const CrashRun& run) {
     return Verdict::kNotReached;
   }
   const bool may_fail = run.allows_failure() && !options.check.empty();
-  return run.check_exit_code() != 0 || (run.exit_code() != 0 && !may_fail) ? Verdict::kFailed
-         : run.skipped().empty()                                           ? Verdict::kPassed
-                                                                           : Verdict::kSkipped;
+  return run.check_exit_code() != 0 || (run.exit_code() != 0 && !may_fail) ||
+                 HasUnexcusedServiceExit(options, run)
+             ? Verdict::kFailed
+         : run.skipped().empty() ? Verdict::kPassed
+                                 : Verdict::kSkipped;
 }
 
 PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
@@ -354,6 +380,12 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
   }
   if (report.verdict == Verdict::kSkipped) {
     report.json["reason"] = run.skipped();
+  }
+  report.recovery = run.recovery();
+  report.json["recovery_seconds"] = CallSeconds(run.recovery());
+  report.json["interventions"] = SummarizeInterventions(run);
+  for (const std::string& act : SummarizeInterventions(run)) {
+    report.interventions += "  " + act + "\n";
   }
   if (run.revoked_ttl() != 0) {
     report.json["revoked_ttl"] = run.revoked_ttl();

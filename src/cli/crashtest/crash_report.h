@@ -18,13 +18,15 @@ struct PointReport {
   Fault fault = Fault::kBefore;
   bool is_injected = false;
   Verdict verdict = Verdict::kPassed;
-  std::string title;    ///< The call and the fault.
-  std::string result;   ///< For example, "FAILED (exit 1)".
-  std::string details;  ///< Indented lines that explain a failure; empty if there is none.
-  std::string summary;  ///< Replaces the details if an earlier failure has the same symptom.
-  std::string symptom;  ///< The fault and the last line of output; empty without output.
+  std::string title;          ///< The call and the fault.
+  std::string result;         ///< For example, "FAILED (exit 1)".
+  std::string interventions;  ///< Indented lines on what the test did for the application.
+  std::string details;        ///< Indented lines that explain a failure; empty if there is none.
+  std::string summary;        ///< Replaces the details if an earlier failure has the same symptom.
+  std::string symptom;        ///< The fault and the last line of output; empty without output.
   std::string test_name;
   Micros duration = 0;
+  Micros recovery = 0;  ///< See Run.recovery in crashtest.proto.
   text::Json json;
 
   [[nodiscard]] bool is_failure() const { return verdict > Verdict::kSkipped; }

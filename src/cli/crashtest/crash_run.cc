@@ -22,11 +22,14 @@ class FaultRun {
 
   CrashRun Execute(bool is_variant) && {
     run_.set_is_variant(is_variant);
+    SaveDataForRollBack(is_variant);
     run_.set_setup_exit_code(driver_.RunShell(options_.setup, kSetupOutputFile,
                                               system::MonotonicNow() + options_.timeout));
     if (run_.setup_exit_code() == 0) {
+      SaveDataForRollBack(!is_variant);
       RunApplication();
       RunCheck();
+      EndOrphanedLeases();
       StopServices();
     }
     run_.set_code(static_cast<std::uint32_t>(driver_.status().code()));
@@ -38,6 +41,20 @@ class FaultRun {
   [[nodiscard]] bool is_baseline() const { return point_.number == 0; }
   [[nodiscard]] Micros stop_timeout() const {
     return is_baseline() ? std::min(kServiceStopTimeout, options_.timeout) : options_.settle;
+  }
+
+  void SaveDataForRollBack(bool is_due) {
+    if (is_due && point_.fault == Fault::kRollBack) {
+      driver_.Try(
+          [this] { return driver_.cluster.CrashAndRestart(TestCluster::DiskAction::kCopy); });
+    }
+  }
+
+  /// Returns the time since the fault began, or 0 for an earlier `time` or a run without a fault.
+  [[nodiscard]] Micros SinceFault(Micros time) const {
+    return run_.is_reached()
+               ? time - std::min(time, run_.calls(static_cast<int>(run_.point())).time())
+               : 0;
   }
 
   void RunApplication() {
@@ -74,6 +91,7 @@ class FaultRun {
     driver_.PollUntil([this] { return !driver_.application.is_running(); });
     driver_.Poll();
     run_.set_exit_code(driver_.application.exit_code());
+    run_.set_recovery(SinceFault(driver_.application.exit_time()));
     const bool has_lost_lease =
         point_.baseline != nullptr && run_.ended_leases() > point_.baseline->ended_leases;
     run_.set_allows_failure(run_.is_reached() && !run_.is_failover() &&
@@ -86,6 +104,36 @@ class FaultRun {
     }
   }
 
+  /// Returns true if one of the calls from index `begin` to before `end` renews the lease.
+  [[nodiscard]] bool IsRenewed(api::LeaseId lease, int begin, int end) const {
+    return std::any_of(run_.calls().begin() + begin, run_.calls().begin() + end,
+                       [lease](const CallRecord& call) {
+                         return call.kind() == crashtest::KEEP_ALIVE && call.lease() == lease;
+                       });
+  }
+
+  /// The application has had to recover while the leases of the killed process existed. It must not
+  /// rely on them either, so they end now, unless it has adopted them, and the check runs again.
+  void EndOrphanedLeases() {
+    std::vector<api::LeaseState> leases = driver_.ListLeases();
+    std::erase_if(leases, [this](const api::LeaseState& lease) {
+      return std::ranges::count(driver_.orphaned_leases, lease.id, &api::LeaseState::id) == 0 ||
+             IsRenewed(lease.id, driver_.restart_index, run_.calls_size());
+    });
+    const bool has_failed = run_.check_exit_code() != 0 || run_.exit_code() == kTimedOutExitCode;
+    for (std::size_t i = 0; has_failed && i < leases.size(); ++i) {
+      driver_.log.AddNote(
+          fmt::format("a lease of {} s of the killed process still exists; if the application "
+                      "waits for it, shorten it, or raise --timeout",
+                      leases[i].seconds));
+    }
+    if (!has_failed && !leases.empty() && !options_.check.empty()) {
+      driver_.Revoke(leases, "after the check, and checks again");
+      driver_.WaitForApplication(options_.settle);
+      RunCheck();
+    }
+  }
+
   /// Waits until each lease that was renewed before the call at `healed_index` is renewed again or
   /// ends. A service that has stopped its keep-alives looks healthy until its lease expires.
   void AwaitRenewals(int healed_index) {
@@ -93,6 +141,11 @@ class FaultRun {
     for (const api::LeaseState& lease : driver_.ListLeases()) {
       if (lease.seconds * kSecond <= options_.timeout) {
         live.insert(lease.id);
+      } else if (IsRenewed(lease.id, 0, healed_index) &&
+                 !IsRenewed(lease.id, healed_index, run_.calls_size())) {
+        driver_.Intervene(
+            fmt::format("the test does not wait to see whether a lease of {} s is still renewed",
+                        lease.seconds));
       }
     }
     std::set<api::LeaseId> unrenewed;
@@ -170,6 +223,8 @@ class FaultRun {
           system::MonotonicNow() >= deadline) {
         return;
       }
+      driver_.Intervene("the check fails, and the test repeats it");
+      run_.set_recovery(SinceFault(system::MonotonicNow()));
     }
   }
 
@@ -183,8 +238,10 @@ class FaultRun {
     const Micros start_time = system::MonotonicNow();
     driver_.application.StopServices();
     driver_.PollUntil([this] { return !driver_.application.has_running_service(); });
-    run_.set_has_killed_service(is_baseline() && !sizes.empty() &&
-                                system::MonotonicNow() >= start_time + stop_timeout());
+    if (!sizes.empty() && system::MonotonicNow() >= start_time + stop_timeout()) {
+      driver_.Intervene("a service does not end after SIGTERM, and the test kills it");
+      run_.set_has_killed_service(is_baseline());
+    }
     // Drop the output of the shutdown, which would hide the lines that explain a failure.
     for (std::size_t i = 0; i < sizes.size() && !run_.has_killed_service(); ++i) {
       std::filesystem::resize_file(folder_ + ServiceOutputFile(i), sizes[i], ignored);

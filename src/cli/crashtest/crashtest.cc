@@ -19,38 +19,18 @@
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/crashtest/crash_report.h"
-#include "cli/crashtest/etcd_forwarder.h"
 #include "cli/crashtest/junit_file.h"
 #include "cli/crashtest/point_runner.h"
 #include "cli/crashtest/run_driver.h"
 #include "cli/locks/interrupt.h"
-#include "cli/locks/lease_commands.h"
 #include "cli/locks/supervised_command.h"
+#include "cli/render/render.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr std::uint32_t kMaxCountedWrites = 1'000'000;
-
-struct CrashtestOptions {
-  RunOptions run;
-  std::string faults = "all";
-  std::optional<std::string> point;
-  std::string call;
-  std::uint32_t mark = 0;
-  std::optional<double> timeout;
-  std::optional<double> settle;
-  std::optional<double> outage;
-  std::string junit;
-  std::uint32_t jobs = 1;
-  bool all_calls = false;
-  bool fail_fast = false;
-  bool json = false;
-  bool begin = false;
-  bool end = false;
-  std::optional<std::uint16_t> forward_to;
-};
 
 void RemoveRunFolder(const std::string& folder) {
   std::error_code ignored;
@@ -82,7 +62,9 @@ Micros EstimateFaultWait(Fault fault, const RunOptions& options) {
     case Fault::kWatch:
     case Fault::kCompact:
     case Fault::kLateWatch:
+    case Fault::kRollBack:
       return options.settle / 2;
+    case Fault::kStall:
     case Fault::kOutage:
       return options.outage.value_or(kDefaultOutageDuration);
     case Fault::kKill:
@@ -121,6 +103,7 @@ class Crashtest {
     Status status = Prepare();
     status = status.ok() ? TestAll() : status;
     ::rmdir(root_.c_str());  // This fails if a run was kept.
+    PrintSlowestRecovery();
     const bool is_complete = status.ok();
     status = is_complete ? OverallStatus() : status;
     // If the test ran to its end, failed points explain the status, so JUnit needs no error case.
@@ -131,6 +114,7 @@ class Crashtest {
       text::Json json =
           OperationJson({"crashtest", {}, {}}, client::ToOperationResult(status), false);
       json.update(json_);
+      json["left_out"] = left_out_;
       json["injected"] = std::ranges::count_if(reports_, &PointReport::is_injected);
       *streams_.out << text::Dump(json) << "\n";
     } else if (status.ok()) {
@@ -188,6 +172,7 @@ class Crashtest {
 
   Status ChooseFaults() {
     const RunOptions& run = options_.run;
+    const FaultContext context{!run.check.empty(), !run.services.empty(), run.endpoints > 1};
     if (options_.point) {
       const Result<CrashPoint> point =
           ParseCrashPoint(*options_.point, options_.call, options_.mark);
@@ -195,21 +180,20 @@ class Crashtest {
       plan_.points = {point.value()};
       faults_ = {point->fault};
     } else {
-      const auto faults = ParseFaults(options_.faults, !run.check.empty(), run.endpoints > 1);
+      const auto faults = ParseFaults(options_.faults, context);
       CAIRN_RETURN_IF_ERROR(faults.status());
       faults_ = faults.value();
     }
     for (const FaultSpec& spec : AllFaultSpecs()) {
-      const bool lacks_endpoints = spec.fault >= Fault::kLate && run.endpoints == 1;
-      if (lacks_endpoints && faults_.contains(spec.fault)) {
-        return Status::Usage(fmt::format(
-            "the fault {} needs --endpoints 3, because only a client of several nodes can meet it",
-            spec.name));
+      const std::string_view missing = MissingOption(spec.fault, context);
+      if (!missing.empty() && faults_.contains(spec.fault)) {
+        return Status::Usage(fmt::format("the fault {} needs {}", spec.name, missing));
       }
       if (!faults_.contains(spec.fault) && !options_.point) {
-        untried_[spec.fault] = lacks_endpoints ? "use --endpoints 3"
-                               : spec.fault == Fault::kKill && run.check.empty() ? "use --check"
-                                                                                 : "use --faults";
+        untried_[spec.fault] =
+            fmt::format("use {}", spec.fault == Fault::kKill && !context.has_check    ? "--check"
+                                  : missing.empty() || spec.fault == Fault::kRollBack ? "--faults"
+                                                                                      : missing);
         json_["not_tried"].push_back(spec.name);
       }
     }
@@ -368,13 +352,40 @@ class Crashtest {
         text::Plural(plan_.possible_points, "crash point"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
         FormatEstimatedDuration(plan_.points, options_, run.took())));
+    if (is_sample) {
+      left_out_.push_back(
+          fmt::format("points beyond the sample: {}", plan_.possible_points - plan_.points.size()));
+    }
     if (plan_.repeated_points > 0) {
-      Print(fmt::format("only the first two calls of each name are points; --all-calls adds {}",
-                        plan_.repeated_points));
+      LeaveOut(fmt::format("points at repeated calls are left out: --all-calls adds {}",
+                           plan_.repeated_points));
+    }
+    const auto is_excluded = [&run](const CallRecord& call) {
+      return call.kind() != crashtest::KEEP_ALIVE && !CallKindName(call.kind()).empty() &&
+             (call.is_outside_prefix() || (run.marks() > 0 && call.mark() == 0));
+    };
+    if (const auto count = std::ranges::count_if(run.calls(), is_excluded); count > 0) {
+      LeaveOut(fmt::format("calls outside --prefix or the marks: {}", count));
     }
     if (const std::vector<std::string> names = ToFaultNames(plan_.not_applicable); !names.empty()) {
       json_["not_applicable"] = names;
-      Print(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
+      LeaveOut(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
+    }
+  }
+
+  /// Reports an omission in the log, the JSON and the JUnit file.
+  void LeaveOut(const std::string& omission) {
+    Print(omission);
+    left_out_.push_back(omission);
+  }
+
+  void PrintSlowestRecovery() const {
+    const auto slowest = std::ranges::max_element(reports_, {}, [](const PointReport& report) {
+      return report.verdict == Verdict::kPassed ? report.recovery : 0;
+    });
+    if (slowest != reports_.end() && slowest->verdict == Verdict::kPassed) {
+      Print(fmt::format("the slowest recovery took {:.1f} s, at {}",
+                        static_cast<double>(slowest->recovery) / kSecond, slowest->title));
     }
   }
 
@@ -390,6 +401,7 @@ class Crashtest {
     if (!options_.json || report.is_failure()) {
       *(options_.json ? streams_.err : streams_.out)
           << report.title << " ... " << report.result << "\n"
+          << report.interventions
           << (same_symptom == reports_.end()
                   ? report.details
                   : "  the output ends as it did at " + same_symptom->title + "\n" + report.summary)
@@ -441,11 +453,11 @@ class Crashtest {
     for (const std::string& service : options_.run.services) {
       name += " with " + service;
     }
-    return options_.junit.empty()
-               ? Status::Ok()
-               : WriteJUnitFile(options_.junit,
-                                {name, system::MonotonicNow() - start_time_, untried_, error},
-                                reports_, is_final);
+    return options_.junit.empty() ? Status::Ok()
+                                  : WriteJUnitFile(options_.junit,
+                                                   {name, system::MonotonicNow() - start_time_,
+                                                    untried_, left_out_, error},
+                                                   reports_, is_final);
   }
 
   void PrintUntriedFaults() const {
@@ -476,7 +488,8 @@ class Crashtest {
   Streams streams_;
   std::set<Fault> faults_;
   std::map<Fault, std::string> untried_;  // Each with the flag that enables it.
-  std::string root_;                      // Holds one folder for each run.
+  std::vector<std::string> left_out_;
+  std::string root_;  // Holds one folder for each run.
   std::optional<PointRunner> runner_;
   std::optional<CrashRun> first_run_;  // Kept until the points are planned.
   CrashPlan plan_;
@@ -487,99 +500,10 @@ class Crashtest {
                       {"points", text::Json::array()}};
 };
 
-void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
-  const auto add = [command](const char* name, auto& value, const char* type,
-                             const char* description) {
-    return command->add_option(name, value, description)->type_name(type);
-  };
-  CLI::Option* faults =
-      add("--faults", options->faults, "LIST", "the faults to inject (default: all)");
-  add("--setup", options->run.setup, "SHELL", "run this before each run, without faults");
-  add("--service", options->run.services, "SHELL",
-      "keep this running beside COMMAND and the check; may be repeated")
-      ->allow_extra_args(false);
-  add("--check", options->run.check, "SHELL",
-      "run this after each run, without faults; it must exit 0");
-  AllowEmpty(
-      add("--prefix", options->run.prefix, "PREFIX", "test only the calls that touch this prefix"));
-  add("--etcd-port", options->run.etcd_port, "PORT",
-      "serve etcd's API at this port, and leave $ETCDCTL_ENDPOINTS unset")
-      ->check(CLI::Range(1024, 65535));
-  add("--endpoints", options->run.endpoints, "N",
-      "1, or 3 if the application must survive the loss of a node (default: 1)")
-      ->check(CLI::IsMember({1, 3}).description(""));
-  command->add_flag("--all-calls", options->all_calls,
-                    "test all calls, not only the first two of each name");
-  command->add_flag("--fail-fast", options->fail_fast,
-                    "stop at the first point that does not pass");
-  CLI::Option* point = add("--point", options->point, "POINT",
-                           "test only this crash point, such as 2:after or 1:outage");
-  point->excludes(faults);
-  add("--call", options->call, "NAME",
-      "with --point: count only calls with this name, such as 'put \"n\"'")
-      ->needs(point);
-  add("--mark", options->mark, "N", "with --point: count only calls after this --begin")
-      ->check(CLI::Range(1, 1'000'000))
-      ->needs(point);
-  add("--timeout", options->timeout, "TIME", "how long one run of COMMAND may take (default: 60s)");
-  add("--settle", options->settle, "TIME",
-      "how long clients get to react to an expired lease; watches wait half as long (default: 3s)")
-      ->check(CLI::Range(0.0, 3600.0));
-  add("--outage", options->outage, "TIME",
-      "how long an outage lasts (default: 6s; with three endpoints, until COMMAND ends)")
-      ->check(CLI::Range(0.1, 3600.0));
-  add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
-      ->check(CLI::Range(1, 64));
-  add("--junit", options->junit, "FILE", "also write the results as JUnit XML");
-  command->add_flag("--json", options->json, "print JSON");
-  command->add_option(kForwardOption, options->forward_to)->group("");
-}
-
 }  // namespace
 
-void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto options = std::make_shared<CrashtestOptions>();
-  CLI::App* command =
-      app->add_subcommand("crashtest", "Test an application against a fault at each of its calls");
-  CLI::Option* command_arg = AddCommandArgument(command, &options->run.command);
-  AddTestOptions(command, options.get());
-  const auto add_mark = [&](const char* name, bool* is_given, const char* description) {
-    const auto callback = [is_given, command_arg] {
-      *is_given = true;
-      command_arg->required(false);
-    };
-    return command->add_flag_callback(name, callback, description)
-        ->trigger_on_parse()
-        ->excludes(command_arg);
-  };
-  CLI::Option* begin =
-      add_mark("--begin", &options->begin, "called by COMMAND: the crash points begin here");
-  add_mark("--end", &options->end, "called by COMMAND: the crash points end here")->excludes(begin);
-  command->footer(
-      "COMMAND runs twice without a fault, and then once for each crash point. Each run gets a new "
-      "cluster of one node, in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS and $CAIRN_HTTP_URL, an empty "
-      "folder in $CAIRN_RUN_DIR, and free ports in $CAIRN_PORT_1 to $CAIRN_PORT_8. COMMAND or "
-      "--check must exit 0 only if the data are correct.\n\n"
-      "The faults: before and after lose a write or its reply; timeout applies a write that times "
-      "out; kill kills the application after a write, and runs it again; lease lets the leases "
-      "expire; watch breaks the watches during a write, and compact also compacts the history; "
-      "late-watch delays a new watch; outage cuts the node off; stale serves old data to a "
-      "serializable read. With --endpoints 3: late applies a write after it has timed out, and "
-      "overtake after all later writes; freeze stops a node. all includes kill only with --check, "
-      "and never overtake or freeze.\n\n"
-      "It exits 3 if a crash point did not pass or a fault was never injected, and 2 if COMMAND "
-      "fails without a fault or has no crash point.");
-  command->callback([options, context] {
-    const Streams& streams = context->streams;
-    if (options->begin || options->end || options->forward_to) {
-      const Status sent = options->forward_to ? RunEtcdForwarder(*options->forward_to,
-                                                                 options->run.command, streams.out)
-                                              : SendMark(options->begin);
-      *context->exit_code = sent.ok() ? 0 : ReportError(streams, options->json, "crashtest", sent);
-    } else {
-      *context->exit_code = Crashtest(*options, streams).Main();
-    }
-  });
+int RunCrashtest(const CrashtestOptions& options, const Streams& streams) {
+  return Crashtest(options, streams).Main();
 }
 
 }  // namespace cairn::cli

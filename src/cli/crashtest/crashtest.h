@@ -1,10 +1,35 @@
 #pragma once
-// Defines `cairn crashtest`, which tests an application by injecting a fault at each of its calls.
+// Runs a crash test: records an application's calls, tests each crash point, and gives the verdict.
 
-#include "cli/command.h"
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/crashtest/run_driver.h"
+#include "cli/streams.h"
 
 namespace cairn::cli {
 
-void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context);
+struct CrashtestOptions {
+  RunOptions run;
+  std::string faults = "all";
+  std::optional<std::string> point;
+  std::string call;
+  std::uint32_t mark = 0;
+  std::optional<double> timeout;
+  std::optional<double> settle;
+  std::optional<double> outage;
+  std::string junit;
+  std::uint32_t jobs = 1;
+  bool all_calls = false;
+  bool fail_fast = false;
+  bool json = false;
+  bool begin = false;
+  bool end = false;
+  std::optional<std::uint16_t> forward_to;
+};
+
+/// Returns the exit code.
+[[nodiscard]] int RunCrashtest(const CrashtestOptions& options, const Streams& streams);
 
 }  // namespace cairn::cli

@@ -56,9 +56,14 @@ class FaultInjection {
       case Fault::kLateWatch:
         driver_.WaitForApplication(options_.settle / 2);
         return AddNote("the delayed watch starts now");
+      case Fault::kStall:
+        return Stall();
       case Fault::kOutage:
+        return LoseNode(/*freezes=*/false);
       case Fault::kFreeze:
-        return LoseNode(fault == Fault::kFreeze);
+        return options_.endpoints > 1 ? LoseNode(/*freezes=*/true) : SilenceConnections();
+      case Fault::kRollBack:
+        return RollBack();
       case Fault::kStale:
         return Release(Interception::SERVE_STALE);
       case Fault::kLate:
@@ -98,16 +103,6 @@ class FaultInjection {
     driver_.Try([this] { return driver_.cluster.DisconnectClients(); });
   }
 
-  void Revoke(const LeaseList& leases) {
-    for (const api::LeaseState& lease : leases) {
-      AddNote(
-          fmt::format("the test revokes lease {:x}, instead of waiting up to {} s for it to expire",
-                      lease.id, lease.seconds));
-      driver_.Try([&] { return driver_.cluster.Revoke(lease.id); });
-      driver_.Poll();
-    }
-  }
-
   /// Waits until the short leases have expired, and removes all ended leases from the list.
   void AwaitExpiry(LeaseList* leases) {
     Micros longest = 0;
@@ -143,7 +138,7 @@ class FaultInjection {
     std::erase_if(leases, [this](const auto& lease) { return setup_leases_.contains(lease.id); });
     run_.set_needs_variant(!leases.empty());
     if (!run_.is_variant()) {
-      Revoke(std::exchange(leases, {}));
+      driver_.Revoke(std::exchange(leases, {}), "before the restart");
     }
     AddNote(leases.empty() ? "the application starts again"
                            : "the application starts again, while its old leases still exist");
@@ -157,14 +152,16 @@ class FaultInjection {
     });
     driver_.WaitForApplication(options_.settle);
     AwaitExpiry(&leases);
-    // Spare leases that the new process has adopted.
-    std::erase_if(leases, [&](const api::LeaseState& lease) {
-      return HasCallFrom(restart, [&lease](const CallRecord& call) {
-        return call.kind() == crashtest::KEEP_ALIVE && call.lease() == lease.id;
-      });
-    });
-    Revoke(leases);
+    // The application may wait for a lease, unless that takes longer than a whole run may.
+    Micros longest = 0;
+    for (const api::LeaseState& lease : leases) {
+      const Micros ttl = lease.seconds * kSecond;
+      longest = ttl <= options_.timeout ? std::max(longest, ttl) : longest;
+    }
+    driver_.Wait(longest, [this] { return driver_.HasCommandEnded(); });
     driver_.WaitForApplication(options_.settle);
+    driver_.orphaned_leases = leases;
+    driver_.restart_index = restart;
   }
 
   void ExpireLeases() {
@@ -174,6 +171,9 @@ class FaultInjection {
       return is_keep_alive ? lease.id != call_.lease()
                            : driver_.log.exempt_leases.contains(lease.id);
     });
+    if (!is_keep_alive && !driver_.log.exempt_leases.empty()) {
+      driver_.Intervene("the test spares the long leases of the set-up");
+    }
     if (leases.empty()) {
       return run_.set_skipped("the lease ended before the call");
     }
@@ -183,8 +183,12 @@ class FaultInjection {
     driver_.Wait(is_keep_alive ? kLeaseAttachDelay : 0, nullptr);
     if (!run_.is_variant()) {
       AwaitExpiry(&leases);
+      // In real life, rivals see the holder's keys before a long lease ends.
+      driver_.WaitForApplication(leases.empty() ? 0 : options_.settle);
     }
-    if (is_keep_alive && !run_.is_variant() && std::ranges::any_of(leases, IsShortLease)) {
+    if (is_keep_alive && !run_.is_variant() && !leases.empty() &&
+        (std::ranges::any_of(leases, IsShortLease) ||
+         (options_.services.empty() && driver_.HasCommandEnded()))) {
       run_.set_skipped("the command ended before its lease");
       run_.set_needs_variant(true);
       return;
@@ -192,7 +196,7 @@ class FaultInjection {
     for (const api::LeaseState& lease : leases) {
       run_.set_revoked_ttl(std::max(run_.revoked_ttl(), lease.seconds));
     }
-    Revoke(leases);
+    driver_.Revoke(leases, "instead of waiting for its end");
     plan_.clear_held_leases();
     plan_.set_action(is_keep_alive ? Interception::SERVE : Interception::HOLD);
     driver_.WaitForApplication(options_.settle);
@@ -249,6 +253,33 @@ class FaultInjection {
     AddNote(driver_.application.is_running()
                 ? "the cluster is healthy again"
                 : "the command has ended, and only now the cluster heals");
+  }
+
+  /// Keep-alives go on, as at an etcd whose disk is slow.
+  void Stall() {
+    AddNote("the node answers no read or write");
+    plan_.set_held_kinds(1U << crashtest::READ | 1U << crashtest::WRITE);
+    plan_.set_released(call_.id());
+    driver_.WaitForApplication(options_.outage.value_or(kDefaultOutageDuration));
+    AddNote("the node answers again");
+  }
+
+  void SilenceConnections() {
+    AddNote("the open connections go silent for good, and new ones are served");
+    plan_.set_silences_connections(true);
+    driver_.Poll();
+  }
+
+  /// The first run returns to the data of the set-up, and the second to an empty store.
+  void RollBack() {
+    run_.set_needs_variant(!options_.setup.empty());
+    Release(Interception::SERVE);
+    driver_.WaitForApplication(options_.settle / 2);
+    AddNote(run_.is_variant() || options_.setup.empty()
+                ? "the store returns empty"
+                : "the store returns with the data of the set-up");
+    driver_.Try(
+        [this] { return driver_.cluster.CrashAndRestart(TestCluster::DiskAction::kRestore); });
   }
 
   void DelayWrite(bool is_overtaken) {

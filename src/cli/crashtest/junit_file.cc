@@ -41,7 +41,8 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
   std::string cases;
   std::map<std::string, std::size_t> counts;  // By element.
   const auto add = [&](const std::string& name, Micros duration, const std::string& element,
-                       const std::string& message, const std::string& body) {
+                       const std::string& message, const std::string& body,
+                       const std::string& output = "") {
     ++counts["testcase"];
     ++counts[element];
     cases += fmt::format(R"(    <testcase classname="{}" name="{}" time="{:.3f}">)",
@@ -51,6 +52,7 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
       cases += fmt::format(R"(<{0} message="{1}">{2}</{0}>)", element, EscapeXml(message),
                            EscapeXml(body));
     }
+    cases += output.empty() ? "" : "<system-out>" + EscapeXml(output) + "</system-out>";
     cases += "</testcase>\n";
   };
   for (const PointReport& report : reports) {
@@ -58,11 +60,16 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
         report.is_failure()                   ? "failure"
         : report.verdict == Verdict::kSkipped ? "skipped"
                                               : "",
-        report.title + " ... " + report.result, report.details);
+        report.title + " ... " + report.result, report.details,
+        fmt::format("{}; recovery: {:.1f} s\n{}", report.result,
+                    static_cast<double>(report.recovery) / kSecond, report.interventions));
   }
   for (const auto& [fault, reason] : suite.untried) {
     add(fmt::format("fault {}", GetFaultSpec(fault).name), 0, "skipped", "not tried: " + reason,
         "");
+  }
+  for (const std::string& omission : suite.left_out) {
+    add(omission.substr(0, omission.find(':')), 0, "skipped", omission, "");
   }
   if (!suite.error.empty()) {
     add("the whole test", 0, "error", suite.error.substr(0, suite.error.find('\n')), suite.error);

@@ -13,6 +13,7 @@ struct JUnitSuite {
   std::string name;  ///< Distinguishes the reports of different commands.
   Micros duration = 0;
   std::map<Fault, std::string> untried;  ///< Each becomes a skipped case, with its reason.
+  std::vector<std::string> left_out;     ///< Other omissions, each of which becomes a skipped case.
   std::string error;  ///< A failure of the test as a whole, not of a point; empty if none.
 };
 

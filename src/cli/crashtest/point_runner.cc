@@ -42,6 +42,9 @@ CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_
     if (point.baseline == nullptr || run.code() != 0 || run.setup_exit_code() != 0 ||
         run.calls().empty() || JudgeRun(options, run) != Verdict::kNotReached ||
         run.exit_code() != 0 || run.check_exit_code() != 0) {
+      if (tries > 1) {
+        run.add_interventions(fmt::format("the test needs {} runs to reach the point", tries));
+      }
       return run;
     }
     sequences.insert(CallSequence(run));
@@ -69,6 +72,10 @@ CrashRun TestPoint(const RunOptions& options, const CrashPoint& point, const std
   }
   CrashRun variant = RunToPoint(options, point, /*is_variant=*/true, folder);
   variant.set_took(variant.took() + first.took());
+  variant.set_recovery(std::max(variant.recovery(), first.recovery()));
+  for (const std::string& act : first.interventions()) {
+    variant.add_interventions("in a first run, " + act);
+  }
   return variant;
 }
 

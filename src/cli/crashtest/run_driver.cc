@@ -69,6 +69,19 @@ void RunDriver::StartCommand() {
   });
 }
 
+void RunDriver::Intervene(const std::string& act) {
+  log.AddNote(act);
+  run.add_interventions(act);
+}
+
+void RunDriver::Revoke(const std::vector<api::LeaseState>& leases, const std::string& reason) {
+  for (const api::LeaseState& lease : leases) {
+    Intervene(fmt::format("the test revokes a lease of {} s {}", lease.seconds, reason));
+    Try([&] { return cluster.Revoke(lease.id); });
+    Poll();
+  }
+}
+
 int RunDriver::RunShell(const std::string& command, const char* output, Micros deadline) {
   if (command.empty()) {
     return 0;
@@ -91,14 +104,16 @@ void RunDriver::Tick() {
   if (const Status polled = application.Poll(); !polled.ok()) {
     status_ = polled;
   }
-  if (const std::optional<int> code = application.TakeServiceExit(); code && status_.ok()) {
-    log.AddNote(fmt::format("a service has exited with {}, and is started again", *code));
-    if (!may_service_exit) {
+  for (const auto& [index, code] : application.TakeServiceExits()) {
+    Intervene(
+        fmt::format("service {} exits with {}, and the test starts it again", index + 1, code));
+    run.set_has_restarted_service(true);
+    if (!may_service_exit && status_.ok()) {
       run.set_has_service_exited(true);
       status_ =
           Status::Usage(fmt::format("--service exited with {} even without a crash; it must run in "
                                     "the foreground until it gets SIGTERM",
-                                    *code));
+                                    code));
     }
   }
   if (!status_.ok()) {

@@ -22,6 +22,7 @@ struct RunOptions {
   std::string prefix;
   std::uint16_t etcd_port = 0;  ///< 0 means a free port.
   int endpoints = 1;
+  bool is_supervised = false;  ///< In production, a supervisor restarts the services.
   /// For the set-up, the command and the check each. A fault's wait does not count.
   Micros timeout = 60 * kSecond;
   Micros settle = 3 * kSecond;  ///< The time that clients get to react to a fault.
@@ -46,6 +47,10 @@ class RunDriver {
   void Poll();
   [[nodiscard]] std::vector<api::LeaseState> ListLeases();
   void StartCommand();
+  /// Logs and reports that the test helps or spares the application in a way that reality would not.
+  void Intervene(const std::string& act);
+  /// Ends leases early. `reason` completes "the test revokes a lease of 60 s".
+  void Revoke(const std::vector<api::LeaseState>& leases, const std::string& reason);
 
   /// Polls until `is_done`. The command's timeout keeps running.
   void PollUntil(const Condition& is_done);
@@ -64,6 +69,9 @@ class RunDriver {
   CallLog log;
   TestCluster cluster;
   Application application;
+  /// The leases of a killed application that outlast the fault.
+  std::vector<api::LeaseState> orphaned_leases;
+  int restart_index = 0;          ///< The index of the first call after that kill.
   bool is_injecting = false;      ///< While true, --end blocks.
   bool may_service_exit = false;  ///< If false, the exit of a service fails the whole test.
 

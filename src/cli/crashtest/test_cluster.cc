@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <utility>
 
 #include "api/compaction.h"
@@ -16,6 +17,7 @@
 #include "cli/server/server.h"
 #include "client/admin.h"
 #include "client/link/cluster_pin.h"
+#include "config/find_cluster_file.h"
 
 namespace cairn::cli {
 namespace {
@@ -158,8 +160,23 @@ Status TestCluster::Poll() {
   }
 }
 
-Status TestCluster::CrashAndRestart() {
+Status TestCluster::CrashAndRestart(DiskAction action) {
   nodes_->StopIfRunning(kTestNode, SIGKILL);
+  const config::Cluster file = client_->cluster();
+  const std::string data = config::DefaultDataDirectory(file, kTestNode);
+  std::error_code error;
+  if (action == DiskAction::kCopy) {
+    std::filesystem::copy(data, data + ".copy", std::filesystem::copy_options::recursive, error);
+  } else if (action == DiskAction::kRestore) {
+    std::filesystem::remove_all(data, error);
+    std::filesystem::rename(data + ".copy", data, error);
+    // The store no longer has this client's session.
+    client_.emplace(file, client::Options{.timeout = kTestNodeTimeout},
+                    client::RealEnvironment(file));
+  }
+  if (error) {
+    return Status::Other("can't copy " + data + ": " + error.message());
+  }
   const std::string prefix = plan.prefix();
   plan.Clear();
   plan.set_prefix(prefix);

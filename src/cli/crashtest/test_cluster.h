@@ -28,8 +28,10 @@ class TestCluster {
   /// Sends `plan` to the node, and logs the reported calls. Fails if the node is dead or hangs.
   Status Poll();
 
+  /// kCopy saves the node's data, and kRestore puts that copy back.
+  enum class DiskAction : std::uint8_t { kKeep, kCopy, kRestore };
   /// Kills the node, restarts it without any interception, and waits until it serves.
-  Status CrashAndRestart();
+  Status CrashAndRestart(DiskAction action = DiskAction::kKeep);
   Status DisconnectClients();
   [[nodiscard]] Result<std::vector<api::LeaseState>> ListLeases();
   Status Revoke(api::LeaseId lease);

@@ -1,5 +1,6 @@
 #include "net/http/connection.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -226,6 +227,13 @@ void Connection::AnnounceClose() {
   if (protocol_ != nullptr) {
     protocol_->AnnounceClose();
   }
+}
+
+void Connection::Silence() {
+  if (socket_) {
+    (void)::fcntl(socket_->fd(), F_DUPFD_CLOEXEC, 0);
+  }
+  Close();
 }
 
 void Connection::Close() {

@@ -46,6 +46,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void AnnounceClose();
   /// Ends all streams and closes the socket. Afterwards the connection does not use the server.
   void Close();
+  /// Like Close, but the client notices nothing: the socket stays open until the process ends.
+  void Silence();
   [[nodiscard]] const ClientContext& client() const { return client_; }
 
  private:

@@ -68,8 +68,8 @@ class Server::Listener {
     AwaitClients();
   }
 
-  void CloseConnections() {
-    ForEach([](Connection& connection) { connection.Close(); });
+  void CloseConnections(bool is_silent = false) {
+    ForEach(is_silent ? &Connection::Silence : &Connection::Close);
   }
 
   void Drain() {
@@ -285,8 +285,8 @@ void Server::Start() {
   listener_->loop()->PostAndWait([this] { listener_->Start(); });
 }
 
-void Server::CloseConnections() {
-  listener_->loop()->PostAndWait([this] { listener_->CloseConnections(); });
+void Server::CloseConnections(bool is_silent) {
+  listener_->loop()->PostAndWait([=, this] { listener_->CloseConnections(is_silent); });
 }
 
 void Server::Drain() {

@@ -27,8 +27,8 @@ class Server {
 
   /// Starts accepting connections if ServerOptions::waits_for_start has delayed that.
   void Start();
-  /// Closes all connections at once, and keeps listening.
-  void CloseConnections();
+  /// Closes all connections at once, and keeps listening. For `is_silent`, see Connection::Silence.
+  void CloseConnections(bool is_silent = false);
   /// Closes the port and asks clients to leave, by GOAWAY or in the next reply. Exchanges continue.
   void Drain();
   /// Drains, and gives open exchanges until 250 ms after the drain began. Then cancels the rest

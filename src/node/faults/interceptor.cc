@@ -69,6 +69,7 @@ void Interceptor::SetFacts(const ports::NodeFacts& facts) {
     ports::NodeFacts reported = facts;
     reported.is_intercepted = true;
     reported.is_frozen = HasBit(plan_.frozen_ports(), port);
+    reported.is_silenced = plan_.silences_connections() && port == crashtest::ETCD_PORT;
     if (HasBit(plan_.cut_off_ports(), port)) {
       reported.leader = 0;
       reported.revision = cut_off_revision_;

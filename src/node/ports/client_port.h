@@ -48,7 +48,8 @@ struct NodeFacts {
   /// A crash test may hold any call (node/faults/interceptor.h). So calls do not time out, and each
   /// new watch is announced to the node.
   bool is_intercepted = false;
-  bool is_frozen = false;  ///< A crash test has suspended the port's thread.
+  bool is_frozen = false;    ///< A crash test has suspended the port's thread.
+  bool is_silenced = false;  ///< A crash test has silenced the connections that were open.
 
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };

@@ -32,6 +32,9 @@ class ServerPort : public Bridge {
       server_->Drain();
     }
     SetFrozen(facts.is_frozen);
+    if (facts.is_silenced && !std::exchange(is_silenced_, true)) {
+      server_->CloseConnections(/*is_silent=*/true);
+    }
   }
   void CutClients(std::span<const std::uint64_t> /*spared*/) override {
     server_->CloseConnections();
@@ -70,6 +73,7 @@ class ServerPort : public Bridge {
   Runner runner_{this};
   std::unique_ptr<net::http::Server> server_;
   bool is_draining_ = false;
+  bool is_silenced_ = false;
 };
 
 }  // namespace cairn::ports

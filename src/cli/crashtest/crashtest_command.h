@@ -1,0 +1,10 @@
+#pragma once
+// Registers `cairn crashtest` and its options.
+
+#include "cli/command.h"
+
+namespace cairn::cli {
+
+void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context);
+
+}  // namespace cairn::cli
