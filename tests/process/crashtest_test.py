@@ -377,6 +377,7 @@ class CrashtestServices(CrashtestCase):
         done = self.crashtest(3, "--point", "1:before", *words)
         self.assertRegex(done.text, r"(?s)FAILED \(a service exited\).*pass --supervised")
         log = self.crashtest(0, "--point", "1:before", "--supervised", *words).text
+        self.assertIn("passed; the test intervened at 1 that passed", log)
         report = self.crashtest(0, "--point", "1:outage", "--call", 'put "up"', "--outage", "8s",
                                 "--json", *words).text
         for text in (log, report, (self.folder / "out.xml").read_text()):

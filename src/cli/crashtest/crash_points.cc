@@ -136,7 +136,7 @@ const std::vector<FaultSpec>& AllFaultSpecs() {
        "The write timed out. Reads did not see it, and it was applied just before the next write."},
       {Fault::kOvertake, "overtake", {WRITE}, false, "timed out, applied last",
        "write at etcd's API", "The write timed out, and was applied after all later writes."},
-      {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, true, "node frozen", "call at etcd's API",
+      {Fault::kFreeze, "freeze", {READ, WRITE, WATCH}, true, "connections go silent", "call at etcd's API",
        "From this call on, a node kept its connections open, and answered nothing on them."},
   };
   // clang-format on

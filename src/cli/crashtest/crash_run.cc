@@ -144,7 +144,8 @@ class FaultRun {
       } else if (IsRenewed(lease.id, 0, healed_index) &&
                  !IsRenewed(lease.id, healed_index, run_.calls_size())) {
         driver_.Intervene(
-            fmt::format("the test does not wait to see whether a lease of {} s is still renewed",
+            fmt::format("the test does not wait to see whether a lease of {} s is still renewed; a "
+                        "longer --timeout would",
                         lease.seconds));
       }
     }
@@ -223,7 +224,7 @@ class FaultRun {
           system::MonotonicNow() >= deadline) {
         return;
       }
-      driver_.Intervene("the check fails, and the test repeats it");
+      run_.add_interventions("the check fails, and the test repeats it");  // Too often for the log.
       run_.set_recovery(SinceFault(system::MonotonicNow()));
     }
   }

@@ -419,10 +419,14 @@ class Crashtest {
   [[nodiscard]] std::string Summary() const {
     const auto failed = std::ranges::count_if(reports_, &PointReport::is_failure);
     const auto skipped = std::ranges::count(reports_, Verdict::kSkipped, &PointReport::verdict);
-    return fmt::format("{} of {} crash points {}{}",
-                       failed > 0 ? failed : std::ssize(reports_) - skipped, reports_.size(),
-                       failed > 0 ? "did not pass" : "passed",
-                       skipped > 0 ? fmt::format("; {} skipped", skipped) : "");
+    const auto helped = std::ranges::count_if(reports_, [](const PointReport& report) {
+      return report.verdict == Verdict::kPassed && !report.interventions.empty();
+    });
+    return fmt::format(
+        "{} of {} crash points {}{}{}", failed > 0 ? failed : std::ssize(reports_) - skipped,
+        reports_.size(), failed > 0 ? "did not pass" : "passed",
+        skipped > 0 ? fmt::format("; {} skipped", skipped) : "",
+        helped > 0 ? fmt::format("; the test intervened at {} that passed", helped) : "");
   }
 
   [[nodiscard]] Status OverallStatus() const {

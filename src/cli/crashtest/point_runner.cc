@@ -74,7 +74,7 @@ CrashRun TestPoint(const RunOptions& options, const CrashPoint& point, const std
   variant.set_took(variant.took() + first.took());
   variant.set_recovery(std::max(variant.recovery(), first.recovery()));
   for (const std::string& act : first.interventions()) {
-    variant.add_interventions("in a first run, " + act);
+    variant.add_interventions("in the first of two runs, " + act);
   }
   return variant;
 }
