@@ -169,8 +169,14 @@ add_dependencies(unit_tests ${unit_binaries})
 
 # A library that is preloaded into a node, so that a kill can act as a power loss
 # (harness/power_loss.py).
-add_library(cairn-power-loss SHARED harness/power_loss.cc)
+add_library(cairn-power-loss SHARED harness/power_loss.cc ../src/node/faults/sync_journal.cc
+            ../src/base/system/file.cc ../src/base/system/clock.cc
+            ../src/base/common/status.cc ../src/base/common/check.cc ../src/base/common/fatal.cc)
+target_include_directories(cairn-power-loss PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(cairn-power-loss PRIVATE ${CMAKE_DL_LIBS})
+# Python loads this library too, and has no sanitizer's runtime.
+target_compile_options(cairn-power-loss PRIVATE -fno-sanitize=all -fvisibility=hidden)
+target_link_options(cairn-power-loss PRIVATE -fno-sanitize=all -Wl,--no-undefined)
 set_target_properties(cairn-power-loss PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # A library that is preloaded into nodes to stall them: scripts/lag.sh.

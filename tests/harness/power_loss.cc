@@ -1,30 +1,14 @@
-// A library to preload into a node (LD_PRELOAD). It records how much of each file was synced, so
-// that a test that kills the process can afterwards remove what a power loss would have removed.
-// kill -9 alone loses nothing: the kernel keeps what was written.
+// Gives the tests the journal of syncs that `cairn dev power-off` uses (node/faults/sync_journal.h).
 //
-// After every successful fsync and fdatasync, the library writes a note to the directory
-// $POWER_LOSS_NOTES. The note holds the size that the file had when the call began, and where the
-// zeros at its end began. Its name consists of the file's device, inode and time of birth; so a
-// note stays valid through renames and is never taken for another file's. Small files, which may be
-// overwritten in place, are noted whole. tests/harness/power_loss.py reads the notes.
+// Preloaded into a process (LD_PRELOAD), this library records the syncs below the parent of the
+// folder $POWER_LOSS_JOURNAL in that folder. tests/harness/power_loss.py calls its other functions.
 //
-//   note: u64 size at the last sync | u64 size without the zeros at the end | the content, if it is
-//   at most kSmallFile bytes
-//
-// The note of a directory has a line "INODE NAME" for each entry that it had when the sync began.
-//
-// While the file `steps` exists among the notes, the process stops (SIGSTOP) before each sync,
+// While the file `steps` exists in the journal, the process stops (SIGSTOP) before each sync,
 // rename and deletion, after it has added a line "CALL PATH" to that file. A test can then copy the
 // files as they are at that step (tests/harness/steps.py).
-//
-// Not covered: a deletion that was not synced stays, and so do changes of large files that are
-// overwritten in place (RocksDB only appends, and a ledger's log is written over the zeros at its
-// end).
 
-#include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
@@ -37,9 +21,11 @@
 #include <mutex>
 #include <string>
 
+#include "node/faults/sync_journal.h"
+
 namespace {
 
-constexpr std::size_t kSmallFile = 16 * 1024;
+using cairn::node::SyncJournal;
 
 template <typename Function>
 Function* NextDefinition(const char* name) {
@@ -49,85 +35,16 @@ Function* NextDefinition(const char* name) {
   return next;
 }
 
-/// Returns false if the file can lose neither bytes nor entries.
-bool NameOf(int file, std::array<char, 512>& path, std::uint64_t* size, bool* is_directory) {
-  const char* const directory = std::getenv("POWER_LOSS_NOTES");
-  struct statx facts = {};
-  if (directory == nullptr ||
-      ::statx(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME, &facts) != 0 ||
-      !(S_ISREG(facts.stx_mode) || S_ISDIR(facts.stx_mode))) {
-    return false;
-  }
-  *size = facts.stx_size;
-  *is_directory = S_ISDIR(facts.stx_mode);
-  const int length = std::snprintf(
-      path.data(), path.size(), "%s/%x-%x-%llx-%llx.%x", directory, facts.stx_dev_major,
-      facts.stx_dev_minor, static_cast<unsigned long long>(facts.stx_ino),
-      static_cast<unsigned long long>(facts.stx_btime.tv_sec), facts.stx_btime.tv_nsec);
-  return length > 0 && static_cast<std::size_t>(length) < path.size();
-}
-
-/// Aborts the process: a test with wrong notes would prove nothing.
-[[noreturn]] void Stop(const char* what) {
-  std::perror(what);
-  std::abort();
-}
-
-void Read(int file, char* bytes, std::size_t count, std::uint64_t at) {
-  if (::pread(file, bytes, count, static_cast<off_t>(at)) != static_cast<ssize_t>(count)) {
-    Stop("power_loss: could not read what is synced");
-  }
-}
-
-std::uint64_t EndWithoutZeros(int file, std::uint64_t size) {
-  std::array<char, kSmallFile> part{};
-  for (std::uint64_t end = size; end > 0;) {
-    const std::uint64_t from = end > part.size() ? end - part.size() : 0;
-    Read(file, part.data(), end - from, from);
-    for (; end > from; --end) {
-      if (part[end - from - 1] != '\0') {
-        return end;
-      }
-    }
-  }
-  return 0;
-}
-
-std::string NoteOfFile(const std::string& path, std::uint64_t size) {
-  // Opens another descriptor, because the caller's may be open for writing only.
-  const int reader = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (reader < 0) {
-    Stop("power_loss: could not open what is synced");
-  }
-  const std::array<std::uint64_t, 2> sizes = {size, EndWithoutZeros(reader, size)};
-  std::string note(sizeof sizes + (size <= kSmallFile ? size : 0), '\0');
-  std::memcpy(note.data(), sizes.data(), sizeof sizes);
-  Read(reader, note.data() + sizeof sizes, note.size() - sizeof sizes, 0);
-  ::close(reader);
-  return note;
-}
-
-std::string NoteOfDirectory(const std::string& path) {
-  DIR* const directory = ::opendir(path.c_str());
-  if (directory == nullptr) {
-    Stop("power_loss: could not list what is synced");
-  }
-  std::string note;
-  while (const dirent* const entry = ::readdir(directory)) {
-    note += std::to_string(entry->d_ino) + " " + entry->d_name + "\n";
-  }
-  ::closedir(directory);
-  return note;
-}
+const char* JournalFolder() { return std::getenv("POWER_LOSS_JOURNAL"); }
 
 /// Stops the process before a call, if the test asks for steps.
 void AwaitStep(const char* call, const char* path) {
-  const char* const directory = std::getenv("POWER_LOSS_NOTES");
-  if (directory == nullptr) {
+  const char* const folder = JournalFolder();
+  if (folder == nullptr) {
     return;
   }
   const int steps =
-      ::open((std::string(directory) + "/steps").c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
+      ::open((std::string(folder) + "/steps").c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
   if (steps < 0) {
     return;
   }
@@ -138,46 +55,38 @@ void AwaitStep(const char* call, const char* path) {
     const std::lock_guard<std::mutex> lock(one_step);
     const std::string line = std::string(call) + " " + resolved.data() + "\n";
     if (::write(steps, line.data(), line.size()) != static_cast<ssize_t>(line.size())) {
-      Stop("power_loss: could not note a step");
+      std::perror("power_loss: could not note a step");
+      std::abort();
     }
     std::raise(SIGSTOP);
   }
   ::close(steps);
 }
 
-int SyncAndNote(int file, const char* function) {
+int SyncAndRecord(int file, const char* function) {
   auto* const sync = NextDefinition<int(int)>(function);
-  const std::string self = "/proc/self/fd/" + std::to_string(file);
-  AwaitStep("sync", self.c_str());
-  std::array<char, 512> path{};
-  std::uint64_t size = 0;
-  bool is_directory = false;
-  if (!NameOf(file, path, &size, &is_directory)) {
+  if (JournalFolder() == nullptr) {
     return sync(file);
   }
-  // Two threads may sync one directory, and the older listing must not replace the newer one.
-  static std::mutex directories;
-  std::unique_lock lock(directories, std::defer_lock);
-  if (is_directory) {
-    lock.lock();
+  AwaitStep("sync", ("/proc/self/fd/" + std::to_string(file)).c_str());
+  static auto* const journal =
+      new SyncJournal(SyncJournal::Path(JournalFolder()).parent_path(), JournalFolder());
+  return journal->Sync(file, sync);
+}
+
+bool Report(const cairn::Status& status) {
+  if (!status.ok()) {
+    std::fprintf(stderr, "power_loss: %s\n", status.message().c_str());
   }
-  const std::string note = is_directory ? NoteOfDirectory(self) : NoteOfFile(self, size);
-  if (sync(file) != 0) {
-    return -1;
-  }
-  const int out = ::open(path.data(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (out < 0 || ::pwrite(out, note.data(), note.size(), 0) != static_cast<ssize_t>(note.size()) ||
-      ::ftruncate(out, static_cast<off_t>(note.size())) != 0) {
-    Stop("power_loss: could not write a note");
-  }
-  ::close(out);
-  return 0;
+  return status.ok();
 }
 
 }  // namespace
 
-extern "C" int fsync(int file) { return SyncAndNote(file, "fsync"); }
-extern "C" int fdatasync(int file) { return SyncAndNote(file, "fdatasync"); }
+#pragma GCC visibility push(default)
+
+extern "C" int fsync(int file) { return SyncAndRecord(file, "fsync"); }
+extern "C" int fdatasync(int file) { return SyncAndRecord(file, "fdatasync"); }
 
 extern "C" int rename(const char* from, const char* to) {
   AwaitStep("rename", from);
@@ -188,3 +97,24 @@ extern "C" int unlink(const char* path) {
   AwaitStep("delete", path);
   return NextDefinition<int(const char*)>("unlink")(path);
 }
+
+extern "C" bool RecordAll(const char* directory, const char* journal) {
+  SyncJournal(directory, journal).RecordAll();
+  return std::filesystem::exists(journal);
+}
+
+extern "C" bool CopySynced(const char* directory, const char* journal, const char* image) {
+  return Report(SyncJournal(directory, journal).CopySynced(image));
+}
+
+extern "C" bool DiscardUnsynced(const char* directory, const char* journal,
+                                std::uint64_t (*survivors)(std::uint64_t unsynced),
+                                void (*on_loss)(const char* path, std::uint64_t bytes)) {
+  const auto losses = SyncJournal(directory, journal).DiscardUnsynced(survivors);
+  for (const auto& [path, bytes] : losses.ok() ? losses.value() : SyncJournal::Losses()) {
+    on_loss(path.c_str(), bytes);
+  }
+  return Report(losses.status());
+}
+
+#pragma GCC visibility pop

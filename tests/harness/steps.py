@@ -52,8 +52,8 @@ class Steps:
     def __init__(self, node):
         self.images = []
         self._node = node
-        self._file = power_loss.notes_of(node) / "steps"
-        self._file.parent.mkdir(exist_ok=True)
+        self._file = power_loss.journal_of(node) / "steps"
+        power_loss.wrap(node)  # Creates the journal.
         self._file.touch()
 
     def follow(self, is_over):
@@ -85,13 +85,12 @@ class Steps:
             if node is not self._node:
                 node.signal(signal.SIGSTOP)
                 _has_stopped(node)
-        for cause in ("kill", "power loss"):
-            folder = cluster.directory / "images" / str(len(self.images))
-            copy_directories(cluster, folder)
-            self.images.append(Image(step, cause, folder))
+        killed, cut = (cluster.directory / "images" / str(len(self.images) + n) for n in (0, 1))
+        copy_directories(cluster, killed)
+        cut.mkdir()
         for node in cluster.nodes.values():
-            places = (node.data, power_loss.notes_of(node))
-            power_loss.lose(*places, copy=folder / node.data.name)
-            power_loss.forget_names(*places, "checkpoints", copy=folder / node.data.name)
+            if node.data.exists():
+                power_loss.copy_synced(node.data, power_loss.journal_of(node), cut / node.data.name)
+        self.images += [Image(step, "kill", killed), Image(step, "power loss", cut)]
         for node in running:
             node.signal(signal.SIGCONT)

@@ -94,7 +94,7 @@ class Erasure(ProcessTest):
         self.ok("del", "large")
         self.ok("prune", "--yes")
         node.kill()
-        notes = power_loss.notes_of(node)
+        notes = power_loss.journal_of(node)
         self.assertEqual([path for path in files if path.parent.exists()
                           and path.name in power_loss.durable_names(path.parent, notes)], [])
 

@@ -50,7 +50,7 @@ class BlocksInRocksDb(ProcessTest):
             cluster.kill()
             self.assertEqual(done.code, 0, done)
             for node in cluster.nodes.values():
-                power_loss.lose(node.data, power_loss.notes_of(node))
+                power_loss.lose(node.data, power_loss.journal_of(node))
             holders = [node.id for node in cluster.nodes.values() if is_in_rocksdb(node, value)]
             self.assertGreater(len(holders), size // 2, f"a value of {length} bytes")
             self.assertEqual(list(cluster.directory.rglob("*.blocks")), [])

@@ -4,7 +4,6 @@ state. Damage, a full disk or a crash during this migration loses nothing."""
 import os
 import re
 import shutil
-import subprocess
 import unittest
 
 from harness import power_loss
@@ -240,9 +239,7 @@ class MigrationSteps(Sample, ProcessTest):
         node = self.node
         for peer in (self.cluster[2], self.cluster[3]):
             shutil.rmtree(peer.data)
-        # A simulated power loss takes all that was not synced under its library.
-        subprocess.run([*power_loss.wrap(node), "sync", node.data, *node.data.rglob("*")],
-                       check=True)
+        power_loss.assume_synced(node.data, power_loss.journal_of(node))
         files = block_files(node)
         steps = Steps(node)
         node.start(wrap=power_loss.wrap(node))

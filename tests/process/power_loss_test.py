@@ -12,7 +12,7 @@ from harness.case import ProcessTest
 from harness.load import Shell, Writer, unique_puts
 
 _WRITER = """
-import os, sys
+import os
 def write(name, *parts):
     file = os.open(name, os.O_CREAT | os.O_RDWR)
     for at, data in parts:
@@ -24,22 +24,36 @@ write("large", (0, b"x" * 70000), (0, None), (70000, b"y" * 5))
 write("preallocated", (0, b"x" * 70000 + bytes(5000)), (0, None), (70000, b"gone"))
 write("moved", (0, b"safe"), (0, None))
 os.rename("moved", "at-last")
+os.fsync(os.open(".", os.O_RDONLY))
 """
 _NAMER = """
 import os
+def sync(path):
+    os.fsync(os.open(path, os.O_RDONLY))
 def make(*names):
     for name in names:
-        open(name, "w").close()
-def sync(folder):
-    os.fsync(os.open(folder, os.O_RDONLY))
-os.mkdir("known")
+        with open(name, "w") as file:
+            file.write(name)
+        sync(name)
+for folder in ("known", "old", "target"):
+    os.mkdir(folder)
 sync(".")
 os.mkdir("unknown")
-make("known/stays", "known/before", "unknown/file")
+make("unknown/file", "old/file", *("known/" + name for name in (
+    "stays", "before", "deleted", "replaced", "gone", "overwritten", "moved")))
 sync("known")
+sync("old")
+os.unlink("known/gone")
+make("known/heir")
+os.rename("known/heir", "known/overwritten")
+os.rename("known/moved", "target/moved")
+sync("target")
 sync("unknown")
 os.rename("known/before", "known/after")
-make("known/late")
+os.rename("old", "new")
+os.unlink("known/deleted")
+make("known/late", "known/draft")
+os.rename("known/draft", "known/replaced")
 """
 
 
@@ -74,15 +88,23 @@ class PowerLossTool(unittest.TestCase):
         (data / "heir").write_bytes(b"never synced")
         self.assertEqual(power_loss.lose(data, notes), {"heir": 12})
 
-    def test_names_that_a_folder_has_not_synced_are_taken_back(self):
+    def test_names_that_were_not_synced_are_taken_back_in_place_and_in_a_copy(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         data, notes = directory / "data", directory / "notes"
         data.mkdir()
         words = [*power_loss.preload(notes), sys.executable, "-c", _NAMER]
         subprocess.run(words, cwd=data, check=True)
-        for folder in ("known", "unknown"):
-            power_loss.forget_names(data, notes, folder)
-        self.assertEqual(sorted(map(str, _files(data))), ["known/before", "known/stays"])
+        same = ("old/file", "known/stays", "known/before", "known/deleted", "known/replaced",
+                "known/moved")
+        expected = {name: name for name in same}
+        expected |= {"known/overwritten": "known/heir", "target/moved": "known/moved"}
+        expected = {pathlib.Path(name): text.encode() for name, text in expected.items()}
+        self.assertEqual(_files(power_loss.copy_synced(data, notes, directory / "copy")), expected)
+        lost = power_loss.lose(data, notes)
+        self.assertEqual(_files(data), expected)
+        self.assertEqual((lost["known/after"], lost["known/late"]), (0, len("known/late")))
+        self.assertFalse((data / "known/moved").samefile(data / "target/moved"))
+        self.assertEqual(power_loss.lose(data, notes), {})
 
 
 class SyncedFiles(ProcessTest):
@@ -90,7 +112,7 @@ class SyncedFiles(ProcessTest):
         cluster = self.make_cluster(1)
         cluster.wrap_of = power_loss.wrap
         node = cluster.form()[1]
-        history, notes = node.data / "history", power_loss.notes_of(node)
+        history, notes = node.data / "history", power_loss.journal_of(node)
         shell = Shell(cluster, 1)
         for number in range(260):  # The file takes whole tiles of 256 blocks.
             shell.ask(f"put k {number}")
@@ -115,8 +137,8 @@ class SyncedFiles(ProcessTest):
                       ("keys", "new", "app", "--out", folder / "keys/app.key")):
             done = cluster.cairn(*words, wrap=power_loss.preload(notes))
             self.assertEqual(done.code, 0, done)
-        for path in (folder, *folder.rglob("*")):
-            self.assertIn(path.name, power_loss.durable_names(path.parent, notes))
+        image = power_loss.copy_synced(cluster.directory, notes, cluster.directory / "image")
+        self.assertEqual(_files(image / "new"), _files(folder))
 
 
 class PowerLoss(ProcessTest):
@@ -158,8 +180,6 @@ class PowerLoss(ProcessTest):
         self.assertEqual(done.code, 0, done)
         lost = power_loss.lose(out, notes)
         self.assertEqual([path for path in lost if not path.endswith(("/LOG", "/LOCK"))], [])
-        for directory in out.iterdir():
-            power_loss.forget_names(directory, notes, "checkpoints")
         cluster.take_directories(out)
         cluster.verify_all()
         cluster.start()
@@ -191,8 +211,7 @@ class PowerLoss(ProcessTest):
             for writer in writers:
                 writer.tell_to_stop()
             for node in cluster.nodes.values():
-                lost.update(power_loss.lose(node.data, power_loss.notes_of(node)))
-                power_loss.forget_names(node.data, power_loss.notes_of(node), "checkpoints")
+                lost.update(power_loss.lose(node.data, power_loss.journal_of(node)))
             for writer in writers:
                 acknowledged += writer.finish()
             self.assert_tools_read_it(cluster, acknowledged, recover=number == 0)

@@ -2,7 +2,6 @@
 
 import os
 import pathlib
-import subprocess
 from unittest import mock
 
 from harness import power_loss
@@ -131,8 +130,8 @@ class WrongStateAndCrash(_WrongState):
     def test_no_crash_after_the_report_brings_the_wrong_value_back(self):
         cluster, node = self.cluster, self.cluster[1]
         self.assertEqual(cluster.stop(), [0, 0, 0])
-        for each in cluster.nodes.values():  # A power loss takes all that the library has not seen.
-            subprocess.run([*power_loss.wrap(each), "sync", *each.data.rglob("*")], check=True)
+        for each in cluster.nodes.values():
+            power_loss.assume_synced(each.data, power_loss.journal_of(each))
         cluster.wrap_of = power_loss.wrap
         cluster.start(1, 2, 3)
         cluster.settle()

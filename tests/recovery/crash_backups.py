@@ -2,7 +2,6 @@
 
 import dataclasses
 import pathlib
-import shutil
 import subprocess
 
 from harness import power_loss
@@ -28,6 +27,7 @@ class Backups:
         self._notes = cluster.directory / "backups.notes"
         self._made = 0
         self._folder.mkdir()
+        power_loss.assume_synced(self._folder, self._notes)
 
     def _begin(self, *words):
         return self._cluster.adopt(
@@ -86,8 +86,7 @@ class Backups:
             return False
         power_loss.lose(out, self._notes)
         for node in self._cluster.nodes.values():
-            power_loss.forget_names(out / node.data.name, self._notes, "checkpoints")
-            shutil.copytree(self._notes, power_loss.notes_of(node), dirs_exist_ok=True)
+            power_loss.assume_synced(out / node.data.name, power_loss.journal_of(node))
         # The next incremental backup must continue what the restored chain has.
         self.series = [each for each in self.series if each.slot <= slot]
         return True

@@ -71,9 +71,8 @@ class Scene:
         keeps = self.random.choice((lambda _: 0, lambda unsynced: self.random.randint(0, unsynced)))
         lost = 0
         for node_id in ids:
-            places = (self.cluster[node_id].data, power_loss.notes_of(self.cluster[node_id]))
-            taken = power_loss.lose(*places, keeps)
-            power_loss.forget_names(*places, "checkpoints")
+            node = self.cluster[node_id]
+            taken = power_loss.lose(node.data, power_loss.journal_of(node), keeps)
             lost += sum(n for path, n in taken.items() if "/LOG" not in path)
         return lost
 

@@ -67,8 +67,8 @@ def crash(stage):
 def power(stage):
     """All nodes lose power at the same instant."""
     stage.step(
-        "Five nodes form a cluster, each with a small library beside it that notes at every sync"
-        " how much of each file is safe. For kill -9 alone shows no power loss: what a process"
+        "Five nodes form a cluster, and record what each sync makes durable, as the nodes of"
+        " `cairn dev` do for `cairn dev power-off`. kill -9 alone loses nothing: what a process"
         " wrote stays in the kernel's memory, synced or not."
     )
     stage.cluster.wrap_of = power_loss.wrap
@@ -81,15 +81,13 @@ def power(stage):
     stage.step("What was written and not synced is cut from their files, as the disks would do it.")
     total = 0
     for node in stage.cluster.nodes.values():
-        lost = power_loss.lose(node.data, power_loss.notes_of(node))
+        lost = power_loss.lose(node.data, power_loss.journal_of(node))
         cut = {path: count for path, count in lost.items() if not _DIARY.search(path)}
         total += sum(cut.values())
-        words = ", ".join(f"{count:,} bytes of {path}" for path, count in cut.items())
+        words = ", ".join(f"{count:,} bytes of {path}" if count else f"the name {path}"
+                          for path, count in cut.items())
         stage.show(f"node {node.id} loses {words or 'nothing: all was synced'}")
-    stage.note(
-        "(Lock files and RocksDB's own diaries are not shown. Directory entries stay in this drill; the"
-        " tests of storage/ take those away, too, at every single sync of a workload.)"
-    )
+    stage.note("(Lock files and RocksDB's own logs are not shown.)")
     stage.step("The power is back, and the nodes start.")
     began = time.monotonic()
     stage.start(*stage.cluster.nodes)
