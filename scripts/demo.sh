@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Demonstrates cairn with five real nodes on this machine: writes, failProcess, a restart that
-# replays and catches up, a cut link, and finally a verification of every chain.
+# replays and catches up, a cut link, a power cut under load, and finally a verification of every
+# chain.
 #
 #   scripts/demo.sh          runs the demo, stops the nodes, leaves data/node1 … data/node5, and
 #                            data/crash.html, which replays the crash in a browser
@@ -39,6 +40,7 @@ export XDG_STATE_HOME=$scratch/state
 export CAIRN_TIMEOUT=${CAIRN_TIMEOUT:-60}
 running=
 recorder=
+load=
 step=0
 
 # Prints the heading of a step.
@@ -59,6 +61,7 @@ broken() {
 finish() {
   local code=$?
   [[ -z $recorder ]] || { kill "$recorder" && wait "$recorder"; } 2>/dev/null || true
+  [[ -z $load ]] || { kill "$load" && wait "$load"; } 2>/dev/null || true
   if [[ -n $running && (-z $stay || $code -ne 0) ]]; then
     "$cairn" dev stop || true
   fi
@@ -230,6 +233,23 @@ quietly fault fixLink "$leader" "${others[1]}"
 await --same-tip
 quietly verify --cluster
 detail "all five nodes have the same chain"
+
+say "All five nodes lose power while clients write. Unlike kill -9, this discards what they had not synced."
+"$cairn" bench --record "$scratch/writes" --seconds 1h --rate 300 >"$scratch/load" 2>&1 &
+load=$!
+until [[ -s $scratch/writes ]] && read -r _ prefix <"$scratch/writes" &&
+  "$cairn" get "${prefix}0000000200" >/dev/null 2>&1; do
+  kill -0 "$load" 2>/dev/null || broken "\`cairn bench\` has failed: $(<"$scratch/load")"
+  sleep 0.1
+done
+show_command dev power-off all
+kill "$load"
+wait "$load" || broken "\`cairn bench\` has failed: $(<"$scratch/load")"
+load=
+quietly dev start
+(cd "$scratch" && show verify writes)
+quietly del "$prefix" --prefix
+leader=$(await --leader --same-tip)
 
 stored=$("$cairn" get demo/ --prefix) || broken "the keys could not be read."
 for ((i = 1; i <= 42; i++)); do

@@ -73,6 +73,9 @@ struct FaultCall {
     kCutClients = 18,
     kBreakWatches = 19,
     kIntercept = 20,
+    // Faults of syncs (node/faults/sync_faults.h).
+    kFakeSync = 21,
+    kRealSync = 22,
   };
   Kind kind = Kind::kFailLink;
   NodeId a = 0;          ///< Links only: one end, the node that is called.

@@ -148,6 +148,7 @@ enum class NoteCode : std::uint8_t {
   kCrashAfter = 7,
   kSlowDisk = 8,
   kFullDisk = 9,
+  kFakeSync = 19,
   // Other conditions.
   kLostProofs = 10,
   kErasing = 11,  ///< Pruned values are being erased. The list of files changes with the progress.

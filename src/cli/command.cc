@@ -60,6 +60,11 @@ Result<std::unique_ptr<client::Client>> OpenClient(const Context& context, NodeI
   return client;
 }
 
+Micros WaitTimeout(const GlobalOptions& global, const client::Client& client) {
+  return global.timeout || std::getenv("CAIRN_TIMEOUT") != nullptr ? client.timeout()
+                                                                   : 30 * kSecond;
+}
+
 CLI::App* AddCommand(CLI::App* app, const std::shared_ptr<Context>& context,
                      const std::string& name, const std::string& description,
                      const std::shared_ptr<CommandArgs>& args,
@@ -98,12 +103,13 @@ CLI::Option* AddNode(CLI::App* command, const char* name, NodeId* node, const ch
 }
 
 CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* nodes,
-                      const char* description) {
-  const auto check = [](const std::string& word) {
-    return terminal::ParseNodeIds({word}).status().message();
+                      const char* description, bool takes_all) {
+  const auto check = [takes_all](const std::string& word) {
+    return takes_all && word == "all" ? "" : terminal::ParseNodeIds({word}).status().message();
   };
   const auto store = [nodes](const std::vector<std::string>& args) {
-    *nodes = terminal::ParseNodeIds(args).value();
+    *nodes = std::ranges::count(args, "all") > 0 ? std::vector<NodeId>()
+                                                 : terminal::ParseNodeIds(args).value();
   };
   return command->add_option_function<std::vector<std::string>>(name, store, description)
       ->check(CLI::Validator(check, ""))

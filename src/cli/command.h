@@ -73,6 +73,8 @@ struct CommandArgs {
 /// can't be loaded, or if the timeout or the node is invalid.
 [[nodiscard]] Result<std::unique_ptr<client::Client>> OpenClient(const Context& context,
                                                                  NodeId node);
+/// Returns the timeout of a command that waits for the cluster: that of the user, or else 30 s.
+[[nodiscard]] Micros WaitTimeout(const GlobalOptions& global, const client::Client& client);
 /// Adds a subcommand with the global options. Its callback calls `run` with a client and `args`.
 CLI::App* AddCommand(CLI::App* app, const std::shared_ptr<Context>& context,
                      const std::string& name, const std::string& description,
@@ -80,8 +82,9 @@ CLI::App* AddCommand(CLI::App* app, const std::shared_ptr<Context>& context,
                      const std::function<int(const Invocation&, const CommandArgs&)>& run);
 CLI::Option* AddNode(CLI::App* command, const char* name, NodeId* node, const char* description);
 /// Adds an option or a positional argument that takes one or more nodes, as `1,2` or as `1 2`.
+/// With `takes_all`, the word `all` gives no nodes.
 CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* nodes,
-                      const char* description);
+                      const char* description, bool takes_all = false);
 /// Rejects a lease's TTL unless it is a whole number of seconds, from 1 s to 365 days.
 [[nodiscard]] CLI::Validator LeaseSeconds();
 /// Adds an option that takes a revision and stores it in `args->at`.

@@ -1,5 +1,7 @@
 // The main program of cairn and its verbs. See docs/reference/commands.md.
 
+#include <dlfcn.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #ifdef CAIRN_MIMALLOC
@@ -38,6 +40,7 @@
 #include "cli/verify_command.h"
 #include "core/chain/block_format.h"
 #include "net/codec/wire.h"
+#include "node/faults/sync_faults.h"
 #include "node/start/resource_checks.h"
 
 namespace {
@@ -206,7 +209,23 @@ void CheckNeeds(const std::string& command) {
   }
 }
 
+/// Calls the C library's function, or that of a preloaded library. The static binary has neither.
+template <long kSystemCall>
+int RealSync(int file) {
+#ifdef CAIRN_STATIC
+  return static_cast<int>(::syscall(kSystemCall, file));
+#else
+  static void* const next = ::dlsym(RTLD_NEXT, kSystemCall == SYS_fsync ? "fsync" : "fdatasync");
+  return reinterpret_cast<int (*)(int)>(next)(file);
+#endif
+}
+
 }  // namespace
+
+extern "C" int fsync(int file) { return cairn::node::InterceptSync(file, RealSync<SYS_fsync>); }
+extern "C" int fdatasync(int file) {
+  return cairn::node::InterceptSync(file, RealSync<SYS_fdatasync>);
+}
 
 int main(int argc, char** argv) {
   cairn::system::ReserveStandardDescriptors();

@@ -10,6 +10,8 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/redact_path.h"
+#include "cli/admin/verify_record.h"
+#include "cli/admin/write_record.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/client_commands.h"
 #include "cli/offline/backup_files.h"
@@ -30,9 +32,9 @@ struct VerifyArgs : ProveArgs {
   std::vector<CLI::Option*> proof_options;
 
   /// Returns the name of a proof-only option that was passed, or an empty string.
-  [[nodiscard]] std::string FirstProofOption() const {
-    const auto passed = std::ranges::find_if(proof_options, [this](const CLI::Option* option) {
-      return option->count() > 0 && !(cluster && option->get_name() == "--key");
+  [[nodiscard]] std::string FirstProofOption(bool is_client = false) const {
+    const auto passed = std::ranges::find_if(proof_options, [&](const CLI::Option* option) {
+      return option->count() > 0 && !((cluster || is_client) && option->get_name() == "--key");
     });
     return passed == proof_options.end() ? "" : (*passed)->get_name();
   }
@@ -40,7 +42,8 @@ struct VerifyArgs : ProveArgs {
 
 /// Rejects options that would be ignored, so that they do not look like checks that passed.
 Status CheckOptionsApply(const VerifyArgs& args, FileKind kind) {
-  if (const std::string name = args.FirstProofOption(); !name.empty() && kind != FileKind::kProof) {
+  if (const std::string name = args.FirstProofOption(kind == FileKind::kRecord);
+      !name.empty() && kind != FileKind::kProof) {
     return Status::Usage(name + " applies only to a receipt, a head or another proof");
   }
   return args.is_unsigned && kind != FileKind::kBackup
@@ -48,11 +51,28 @@ Status CheckOptionsApply(const VerifyArgs& args, FileKind kind) {
              : Status::Ok();
 }
 
+int VerifyRecord(const VerifyArgs& args, const Context& context) {
+  const Status usage =
+      args.files.size() > 1 || !args.trust.cluster_key.empty() || !args.trust.recoveries.empty()
+          ? Status::Usage(
+                "verify one record at a time, without --cluster-key and --accept-recovery")
+          : CheckOptionsApply(args, FileKind::kRecord);
+  GlobalOptions with_key = *context.global;
+  with_key.key = args.key.value_or("");
+  return usage.ok() ? RunVerifyRecord({&with_key, nullptr, context.streams}, args.files.front())
+                    : ReportError(context.streams, with_key.json, "verify", usage);
+}
+
 int VerifyFiles(VerifyArgs args, const Context& context) {
   const GlobalOptions& global = *context.global;
   const auto fail = [&](const Status& status) {
     return ReportError(context.streams, global.json, "verify", status);
   };
+  const std::string& first = args.files.front();
+  const Result<FileKind> found = DetectFileKind(first);
+  if (found.ok() && found.value() == FileKind::kRecord) {
+    return VerifyRecord(args, context);
+  }
   if (args.trust.cluster_key.empty() && std::getenv("CAIRN_CLUSTER_KEY") == nullptr &&
       !global.config.empty()) {
     const Result<config::Cluster> file = config::LoadCluster(global.config);
@@ -61,8 +81,6 @@ int VerifyFiles(VerifyArgs args, const Context& context) {
     }
     args.trust.cluster_key = file->cluster_key;
   }
-  const std::string& first = args.files.front();
-  const Result<FileKind> found = DetectFileKind(first);
   if (!found.ok()) {
     return fail(found.status());
   }
@@ -156,17 +174,19 @@ Result<FileKind> DetectFileKind(const std::string& path) {
   return front.starts_with(backup::kMagic)           ? FileKind::kBackup
          : front.starts_with("c2sp.org/tlog-proof@") ? FileKind::kProof
          : front.starts_with("cairn-fork@")          ? FileKind::kEvidence
+         : front.starts_with(kRecordMagic)           ? FileKind::kRecord
                                                      : FileKind::kUnknown;
 }
 
 void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Streams& streams) {
   const auto args = std::make_shared<VerifyArgs>();
   CLI::App* verify = app->add_subcommand(
-      "verify", "Verify a receipt, a head, a backup, a data directory or the running cluster");
+      "verify",
+      "Verify a proof, a backup, a data directory, recorded writes or the running cluster");
   verify
       ->add_option("PATH", args->files,
-                   "proof files, the files or the directory of a backup, or the data directory of "
-                   "a stopped node")
+                   "proof files, the files or the directory of a backup, the data directory of "
+                   "a stopped node, or the file of `cairn bench --record`")
       ->type_name("FILE");
   verify->add_flag("--cluster", args->cluster,
                    "compare the chains and states of the running nodes, and verify the chain");
@@ -178,9 +198,10 @@ void AddVerify(CLI::App* app, GlobalOptions* global, int* exit_code, const Strea
   verify->remove_option(verify->get_option("--key"));
   args->proof_options = AddProofOptions(verify, args.get());
   CLI::Option* const key = verify->get_option("--key");
-  key->description(key->get_description() + "; with --cluster: this client's key file");
+  key->description(key->get_description() + "; with --cluster or a record: this client's key file");
   verify->footer(
-      "The exit code is 6 if a file is damaged or forged, or fails a demand. The options from "
+      "The exit code is 6 if a file is damaged or forged, or fails a demand, or if a recorded "
+      "write is lost. The options from "
       "--after to --accept-gap apply only to proofs, and --unsigned applies only to backups.");
   verify->callback([=] { *exit_code = RunVerify(*args, {global, exit_code, streams}); });
 }

@@ -15,6 +15,7 @@ enum class FileKind {
   kBackup,
   kProof,  ///< A receipt, a head, or a proof of entries.
   kEvidence,
+  kRecord,  ///< The writes of `cairn bench --record`.
 };
 
 /// Classifies a file by its first bytes, or a directory by its contents. A pipe can still be read

@@ -21,6 +21,7 @@ constexpr std::pair<api::NoteCode, FaultKind> kFaultRemedies[] = {
     {api::NoteCode::kCrashAfter, FaultKind::kCrashNever},
     {api::NoteCode::kSlowDisk, FaultKind::kSlowDisk},
     {api::NoteCode::kFullDisk, FaultKind::kFreeDisk},
+    {api::NoteCode::kFakeSync, FaultKind::kRealSync},
     {api::NoteCode::kDelay, FaultKind::kDelay},
     {api::NoteCode::kHoldAccepted, FaultKind::kRelease},
     {api::NoteCode::kHoldPromise, FaultKind::kRelease},

@@ -63,7 +63,8 @@ class Demo(_CloneTest):
             r" +recovery 1/4: RocksDB held promised ballot \2,.*\n"
             r" +recovery 2/4: replayed \3 blocks.*\n"
             r" +recovery 3/4: missed \d+ decisions .* sent by node.*\n"
-            r" +recovery 4/4: is voting again(?s:.*)all 42 acknowledged keys")
+            r" +recovery 4/4: is voting again(?s:.*)node 5 is powered off(?s:.*)"
+            r"node 5: has every acknowledged write(?s:.*)all 42 acknowledged keys")
         self.assertEqual(len(list((self.clone / folder).glob("node?/ledger"))), 5)
         self.assertIn(f"open {folder}/crash.html in a browser", output)
         recording = (self.clone / folder / "crash.html").read_text("utf-8")

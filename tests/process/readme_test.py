@@ -113,10 +113,11 @@ class Readme(ProcessTest):
 class RecoveryPage(ProcessTest):
     """The scripts of the page on recovery tests."""
 
-    def begin(self, language, name, *runner):
+    def begin(self, language, name, *runner, edit=lambda script: script):
         """Starts the page's script in that language."""
         page = (SESSION.parent / "recovery-tests.md").read_text("utf-8").split("## Your own")[1]
-        (self.folder / name).write_text(re.search(f"(?s)```{language}\n(.*?)```", page)[1], "utf-8")
+        script = re.search(f"(?s)```{language}\n(.*?)```", page)[1]
+        (self.folder / name).write_text(edit(script), "utf-8")
         environment = clean_environment(TMPDIR=self.folder, XDG_STATE_HOME=self.folder / "state")
         environment["PATH"] = f"{pathlib.Path(PROGRAM).parent}:{environment['PATH']}"
         return self.enterContext(subprocess.Popen(
@@ -133,10 +134,19 @@ class RecoveryPage(ProcessTest):
 
     def test_two_shell_scripts_run_side_by_side_and_leave_nothing(self):
         for script in [self.begin("sh", name, "sh") for name in ("one.sh", "two.sh")]:
-            self.assertIn("requests verified", self.finish(script))
+            self.assertIn("node 3: has every acknowledged write", self.finish(script))
         self.assertEqual(list(self.folder.glob("tmp.*")), [])
         self.assertEqual(list(self.folder.glob("state/cairn/dev/*")), [])
-        self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 10)
+        self.assertLessEqual(len((self.folder / "one.sh").read_text("utf-8").splitlines()), 12)
+
+    def test_the_shell_script_fails_if_the_disks_only_pretend_to_sync(self):
+        page = (SESSION.parent / "recovery-tests.md").read_text("utf-8")
+        control = re.search(r"`(for n in .*fakeSync.*?)`", page)[1]
+        script = self.begin("sh", "control.sh", "sh",
+                            edit=lambda text: text.replace("cairn bench", f"{control}\ncairn bench"))
+        said = script.communicate()[0]
+        self.assertEqual(script.returncode, 6, said)
+        self.assertRegex(said, r"the cluster: LOST .*\n  lost: bench-")
 
     def test_the_cluster_of_each_script_ends_when_the_script_is_killed(self):
         for words in (("sh", "killed.sh", "sh"),

@@ -71,7 +71,8 @@ text::Json FaultsJson(const api::CodedNotes& notes) {
                                                          {NoteCode::kCrashBefore, "crash_before"},
                                                          {NoteCode::kCrashAfter, "crash_after"},
                                                          {NoteCode::kSlowDisk, "slow_disk"},
-                                                         {NoteCode::kFullDisk, "full_disk"}};
+                                                         {NoteCode::kFullDisk, "full_disk"},
+                                                         {NoteCode::kFakeSync, "fake_sync"}};
   text::Json json = text::Json::object();
   for (const auto& [code, name] : kNames) {
     if (const auto note = notes.find(code); note != notes.end()) {

@@ -2,20 +2,22 @@
 
 #include <fmt/format.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "api/ops/delete_range.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
+#include "base/system/progress.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
+#include "cli/admin/write_record.h"
 #include "cli/invocation.h"
 #include "cli/load/report.h"
 #include "cli/locks/interrupt.h"
@@ -29,6 +31,7 @@ namespace {
 constexpr std::size_t kDefaultConnections = 10;
 constexpr std::size_t kMaxBenchConnections = 1024;
 constexpr double kMaxBenchSeconds = 86'400;
+constexpr std::uint64_t kMaxBenchKeys = 9'999'999'999;
 constexpr int kMaxBenchRuns = 1000;
 /// Enough to fill blocks of the largest size.
 constexpr std::uint32_t kFillClients = 512;
@@ -75,6 +78,10 @@ Result<NodeId> FindLeader(const Summary& summary) {
   return summary.leader;
 }
 
+std::string RandomKeyPrefix(const client::Client& client) {
+  return fmt::format("x{:012x}-", client.environment().random() >> 16);
+}
+
 class Bench {
  public:
   Bench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams)
@@ -83,6 +90,8 @@ class Bench {
   Status Prepare();
   /// Executes all runs. Returns an error if --fill fails or a run can't start.
   Status Run();
+  /// Writes new keys through any faults, until the time ends or a signal arrives, and records them.
+  Status Record();
   /// Deletes the key space if a run has written to it, unless --keep is set.
   Status DeleteKeys();
   [[nodiscard]] Code last_error() const { return last_error_; }
@@ -93,6 +102,7 @@ class Bench {
   Result<load::BenchRun> RunOnce(const std::string& op, const load::LoadOptions& options,
                                  int number);
   Result<load::LoadOptions> MakeOptions(Micros timeout, const Summary& summary) const;
+  [[nodiscard]] load::LoadOptions WithClients(std::uint32_t clients) const;
   Status Fill(load::LoadOptions options);
   void Print(const load::BenchRun& run);
 
@@ -103,12 +113,18 @@ class Bench {
   config::Cluster cluster_file_;
   config::Cluster cluster_;  // cluster_file_, with the current members as its nodes
   load::LoadOptions options_;
-  bool show_progress_ = false;
+  std::optional<RecordWriter> record_;
   bool has_written_ = false;
   Code last_error_ = Code::kOk;
 };
 
 Status Bench::Prepare() {
+  if (!args_.record.empty()) {
+    if (args_.clients.size() > 1) {
+      return Status::Usage("--record makes one run, so give --clients one number");
+    }
+    CatchInterrupts();
+  }
   Result<config::Cluster> loaded = LoadClientCluster(global_);
   CAIRN_RETURN_IF_ERROR(loaded.status());
   const Result<Micros> timeout = ResolveTimeout(global_);
@@ -116,13 +132,19 @@ Status Bench::Prepare() {
   cluster_file_ = std::move(loaded).value();
   client::Client client(cluster_file_, {.timeout = timeout.value()},
                         streams_.environment(cluster_file_));
+  if (!args_.record.empty()) {
+    options_.prefixes.write += RandomKeyPrefix(client);
+    Result<RecordWriter> record = RecordWriter::Create(args_.record, options_.prefixes.write);
+    CAIRN_RETURN_IF_ERROR(record.status());
+    record_ = std::move(record).value();
+  }
   const Summary summary = Summarize(client.StatusOfAll());
   cluster_ = client::ClusterWithCurrentMembers(client);
   Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
   CAIRN_RETURN_IF_ERROR(options.status());
   options_ = std::move(options).value();
-  show_progress_ = streams_.err == &std::cerr && isatty(STDERR_FILENO) == 1;
-  return args_.fill || options_.op != load::LoadOp::kGet ? ChooseKeys(&client) : Status::Ok();
+  return !record_ && (args_.fill || options_.op != load::LoadOp::kGet) ? ChooseKeys(&client)
+                                                                       : Status::Ok();
 }
 
 /// Makes sure that the benchmark overwrites and deletes no key that a benchmark has not written.
@@ -135,7 +157,7 @@ Status Bench::ChooseKeys(client::Client* client) {
   kept.SetKey({true, args_.keys - 1}, &last);
   if (!args_.keep) {
     // No other client has keys under a random prefix, so one request can delete them all.
-    prefixes.write += fmt::format("x{:012x}-", client->environment().random() >> 16);
+    prefixes.write += RandomKeyPrefix(*client);
     prefixes.read = prefixes.write;
     static std::string message;  // The handler may read it until the process ends.
     message = "\ncairn bench: interrupted; `cairn del " + prefixes.write +
@@ -168,7 +190,7 @@ Status Bench::ChooseKeys(client::Client* client) {
 }
 
 Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summary) const {
-  load::LoadOptions options;
+  load::LoadOptions options = options_;
   options.op = ParseLoadOp(args_.op);
   options.rate = args_.rate;
   options.keys = args_.keys;
@@ -178,7 +200,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summ
   options.timeout = timeout;
   net::RaiseFileLimit();  // Each connection takes four descriptors.
   for (const std::string& node_arg : args_.nodes) {
-    if (node_arg == "all") {
+    if (node_arg == "all" || (record_ && node_arg == "leader" && summary.leader == 0)) {
       for (const config::NodeAddress& node : cluster_.nodes) {
         options.nodes.push_back(node.id);
       }
@@ -200,18 +222,50 @@ Status Bench::Run() {
     *streams_.out << load::FormatBenchHeading() << std::flush;
   }
   for (const std::uint32_t clients : args_.clients) {
-    load::LoadOptions options = options_;
-    options.clients = clients;
-    options.connections = args_.connections != 0
-                              ? args_.connections
-                              : std::min<std::size_t>(kDefaultConnections, clients);
-    CAIRN_RETURN_IF_ERROR(RunSeries(options));
+    CAIRN_RETURN_IF_ERROR(RunSeries(WithClients(clients)));
   }
   return Status::Ok();
 }
 
+load::LoadOptions Bench::WithClients(std::uint32_t clients) const {
+  load::LoadOptions options = options_;
+  options.clients = clients;
+  options.connections = args_.connections != 0
+                            ? args_.connections
+                            : std::min<std::size_t>(kDefaultConnections, clients);
+  return options;
+}
+
+Status Bench::Record() {
+  load::LoadOptions options = WithClients(args_.clients.front());
+  options.op = load::LoadOp::kRecord;
+  options.keys = kMaxBenchKeys;
+  options.warmup = 0;
+  options.on_write = std::bind_front(&RecordWriter::Add, &*record_);
+  bool is_stopped = false;
+  options.should_stop = [&] {
+    return is_stopped = is_stopped || TakeInterrupt() != 0 || record_->has_failed();
+  };
+  const Result<load::BenchRun> run = RunOnce("put", options, 1);
+  CAIRN_RETURN_IF_ERROR(record_->Finish());
+  CAIRN_RETURN_IF_ERROR(run.status());
+  *streams_.out << (json_ ? "" : load::FormatBenchHeading());
+  Print(run.value());
+  const Code error = std::exchange(last_error_, Code::kOk);
+  if (record_->acknowledged() == 0) {
+    return {error == Code::kOk ? Code::kUnavailable : error,
+            "no write was acknowledged; let the load run longer, or check `cairn status`"};
+  }
+  *streams_.err << fmt::format(
+      "recorded {}, and {} with an unknown outcome; `cairn verify {}` checks them, and `cairn del "
+      "{} --prefix` deletes them\n",
+      text::Plural(record_->acknowledged(), "acknowledged write"),
+      text::CountText(record_->unknown()), args_.record, options.prefixes.write);
+  return Status::Ok();
+}
+
 Status Bench::DeleteKeys() {
-  if (!has_written_ || args_.keep) {
+  if (!has_written_ || args_.keep || record_) {
     return Status::Ok();
   }
   const std::string& prefix = options_.prefixes.write;
@@ -258,18 +312,16 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
                                       int number) {
   load::BenchRun run{op, options, number, {}, 0};
   load::LoadGenerator load(cluster_, options, streams_.environment(cluster_file_));
+  system::ProgressLine line(streams_.err == &std::cerr ? system::ProgressLine::Terminal() : nullptr,
+                            0);
   const auto show_progress = [&](const load::LoadProgress& progress) {
-    std::clog << "\r\x1b[K" << load::FormatBenchProgress(run, progress) << std::flush;
+    line.Show(0, 0, [&] { return load::FormatBenchProgress(run, progress); });
   };
   const Micros cpu = CpuTime();
   const auto start_time = std::chrono::steady_clock::now();
-  Result<load::LoadResult> result =
-      load.Run(show_progress_ ? load::LoadGenerator::ProgressCallback(show_progress) : nullptr);
+  Result<load::LoadResult> result = load.Run(show_progress);
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - start_time;
   run.cpu = static_cast<double>(CpuTime() - cpu) / 1e6 / std::max(elapsed.count(), 1e-6);
-  if (show_progress_) {
-    std::clog << "\r\x1b[K" << std::flush;
-  }
   CAIRN_RETURN_IF_ERROR(result.status());
   has_written_ = has_written_ || options.op != load::LoadOp::kGet;
   run.result = std::move(result).value();
@@ -294,7 +346,9 @@ void Bench::Print(const load::BenchRun& run) {
 int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams) {
   Bench bench(args, global, streams);
   Status status = bench.Prepare();
-  status = status.ok() ? bench.Run() : status;
+  if (status.ok()) {
+    status = args.record.empty() ? bench.Run() : bench.Record();
+  }
   const Status deleted = bench.DeleteKeys();
   const int code = FinishJob(streams, "bench", deleted.message());
   if (!status.ok()) {
@@ -331,7 +385,7 @@ void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Str
       ->check(CLI::Range(0.001, 1e7))
       ->type_name("N");
   app->add_option("--keys", args->keys, "size of the key space (default: 100000)")
-      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{9'999'999'999}))
+      ->check(CLI::Range(std::uint64_t{1}, kMaxBenchKeys))
       ->type_name("N");
   app->add_option("--value-size", args->value_size, "bytes of a value (default: 100)")
       ->check(CLI::Range(std::size_t{0}, kMaxValueBytes))
@@ -348,6 +402,11 @@ void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Str
   app->add_flag("--fill", args->fill, "put every key of the key space first");
   app->add_flag("--keep", args->keep,
                 "keep the keys for later runs to read, as bench-0000000000 and so on");
+  app->add_option("--record", args->record,
+                  "put new keys through any faults, until --seconds or a signal ends the run, and "
+                  "note the outcomes for `cairn verify FILE`; the keys stay")
+      ->type_name("FILE")
+      ->excludes("--op", "--keys", "--warmup", "--runs", "--fill", "--keep");
   app->callback([=] { *exit_code = RunBench(*args, *global, streams); });
 }
 

@@ -22,12 +22,14 @@ struct BenchArgs {
   double warmup = 2;  ///< Seconds.
   double seconds = 10;
   int runs = 1;
-  bool fill = false;  ///< Puts every key of the key space first.
-  bool keep = false;  ///< Does not delete the keys at the end.
+  bool fill = false;        ///< Puts every key of the key space first.
+  bool keep = false;        ///< Does not delete the keys at the end.
+  std::string record = {};  ///< The file that gets the outcome of each write (write_record.h).
 };
 
 /// Runs the benchmark and returns the exit code: that of the most frequent error in the last run
-/// that had errors, else 8 if the benchmark's keys could not be deleted, else 0.
+/// that had errors, else 8 if the benchmark's keys could not be deleted, else 0. A run with a
+/// record expects errors, and fails only if it could record no acknowledged write.
 int RunBench(const BenchArgs& args, const GlobalOptions& global, const Streams& streams);
 
 void AddBench(CLI::App* parent, GlobalOptions* global, int* exit_code, const Streams& streams);

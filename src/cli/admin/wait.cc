@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -10,8 +9,6 @@
 
 namespace cairn::cli {
 namespace {
-
-constexpr Micros kDefaultWaitTimeout = 30 * kSecond;
 
 /// Returns kUsage if there is no condition, or if the conditions can never hold.
 Status CheckWaitConditions(const WaitConditions& conditions, client::Client* client) {
@@ -39,12 +36,11 @@ Status CheckWaitConditions(const WaitConditions& conditions, client::Client* cli
   return Status::Ok();
 }
 
-int RunWait(const Invocation& command, const WaitConditions& conditions, bool has_timeout) {
+int RunWait(const Invocation& command, const WaitConditions& conditions, Micros timeout) {
   if (const Status status = CheckWaitConditions(conditions, command.client); !status.ok()) {
     return Reject(command, "wait", status);
   }
-  const WaitOutcome waited = WaitForConditions(
-      command.client, conditions, has_timeout ? command.client->timeout() : kDefaultWaitTimeout);
+  const WaitOutcome waited = WaitForConditions(command.client, conditions, timeout);
   CommandOutcome outcome{.result = client::ToOperationResult(waited.status)};
   outcome.json_fields["tip"] = waited.leader ? text::Json(waited.leader->tip) : text::Json();
   outcome.json_fields["tip_hash"] =
@@ -64,8 +60,7 @@ void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context) {
       parent, context, "wait", "Wait until the cluster is in a given state",
       std::make_shared<CommandArgs>(),
       [conditions, global = context->global](const Invocation& command, const CommandArgs&) {
-        return RunWait(command, *conditions,
-                       global->timeout || std::getenv("CAIRN_TIMEOUT") != nullptr);
+        return RunWait(command, *conditions, WaitTimeout(*global, *command.client));
       });
   app->get_option("--timeout")
       ->description("how long to wait (default: $CAIRN_TIMEOUT, else 30 seconds)");

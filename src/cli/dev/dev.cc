@@ -171,7 +171,22 @@ DevAction ParseDevAction(const std::string& line, DevCluster cluster) {
   const std::string command = line.substr(0, line.find(' '));
   const std::string rest = line.substr(command.size());
   const std::string list(text::Trim(rest.substr(0, rest.find('#'))));
-  const Result<std::vector<NodeId>> nodes = terminal::ParseNodeIds({list});
+  const Result<std::vector<NodeId>> nodes =
+      list == kAllDevNodes ? std::vector<NodeId>() : terminal::ParseNodeIds({list});
+  if (command == kDevPowerOffRequest) {
+    return [=]() -> Result<std::string> {
+      if (!nodes.ok() || (nodes->empty() && list != kAllDevNodes)) {
+        return Status::Usage("name the nodes, as in power-off 1,2 or power-off all");
+      }
+      return cluster.nodes->PowerOff(nodes.value());
+    };
+  }
+  if (command == "start" && (list.empty() || list == kAllDevNodes)) {
+    return [=]() -> Result<std::string> {
+      CAIRN_RETURN_IF_ERROR(cluster.nodes->StartStopped());
+      return std::string();
+    };
+  }
   if (list.find_first_of(", ") == std::string::npos || (nodes.ok() && nodes->empty()) ||
       !ParseSingleNodeAction(command + " 1", cluster)) {
     return ParseSingleNodeAction(line, cluster);
@@ -203,7 +218,8 @@ bool ExecuteDevCommand(const std::string& line, DevCluster cluster, DevScreen* s
 constexpr char kDevPromptHelp[] =
     "kill N\n    kills node N, as kill -9 does; N may be a list, as in kill 1,2 or start 1 2\n"
     "stop N\n    stops node N cleanly\n"
-    "start N\n    starts node N again\n"
+    "power-off N|all\n    kills nodes, and discards what they have not synced\n"
+    "start [N]\n    starts node N, or all stopped nodes, again\n"
     "restart [N]\n    stops node N, or all nodes, cleanly and starts them again\n"
     "damage N\n    kills node N, flips a bit in its ledger, and starts it again\n"
     "add [N]\n    starts a new node, and makes it a member\n"
@@ -314,11 +330,13 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
       options.verbose);
   DevConsole console(setup->cluster.path, &screen);
   CAIRN_RETURN_IF_ERROR(console.OpenIfChanged());
+  DevPower power(setup->folder);
   DevNodes nodes(
       setup->cluster.path,
       {kDevPortVariable + ("=" + std::to_string(setup->port)),
        kDevListenVariable + ("=" + setup->listen)},
-      [&screen](NodeId node, const std::string& line) { screen.PrintNodeLine(node, line); });
+      [&screen](NodeId node, const std::string& line) { screen.PrintNodeLine(node, line); },
+      &power);
   const auto print_line = [&screen](const std::string& line) { screen.Print(line + "\n"); };
   DevMembers members(setup->cluster.path, &nodes, &setup->ports, print_line);
   const DevCluster cluster{&nodes, &members};
@@ -335,13 +353,14 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
     } else {
       (void)nodes.StopAll();  // The log has each node's errors.
       RemoveDevSocket(setup->folder);
+      power.RemoveJournals();
     }
     setup->registration->Withdraw();
     terminal::RestoreTerminal();
   };
   StartShutdownThread(signals, setup, owner, stop);
   DevPageServer page(
-      setup, [cluster](const std::string& line) { return ParseDevAction(line, cluster); },
+      setup, &power, [cluster](const std::string& line) { return ParseDevAction(line, cluster); },
       print_line);
   screen.Print(DevSetupText(*setup) + (control_status.ok() ? "" : control_status.message() + "\n"));
   if (screen.is_brief()) {

@@ -1,5 +1,8 @@
 #include "cli/dev/dev_commands.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -35,7 +38,10 @@ struct DevSubcommand {
 constexpr std::array kDevSubcommands = {
     DevSubcommand{"kill", "Kill nodes of a running `cairn dev`, as kill -9 does", "the nodes",
                   true},
-    DevSubcommand{"start", "Start nodes of a running `cairn dev` again", "the nodes", true},
+    DevSubcommand{kDevPowerOffRequest, "Kill nodes, and discard what they have not synced",
+                  "the nodes, or `all`", true},
+    DevSubcommand{"start", "Start nodes of a running `cairn dev` again",
+                  "the nodes (default: all that are stopped)", false},
     DevSubcommand{"stop", "Stop nodes cleanly, or stop `cairn dev` with all of its nodes",
                   "the nodes (default: all, and `cairn dev` itself)", false},
     DevSubcommand{"restart", "Stop nodes cleanly, and start them again", "the nodes (default: all)",
@@ -130,6 +136,10 @@ Result<std::string> SendDevRequests(const std::string& command, const DevSubcomm
                                     const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(args, directory);
   CAIRN_RETURN_IF_ERROR(folder.status());
+  if (command == kDevPowerOffRequest) {
+    const std::string list = fmt::to_string(fmt::join(args.nodes, ","));
+    return SendDevRequest(folder.value(), command + " " + (list.empty() ? kAllDevNodes : list));
+  }
   return RunForEachNode(command, args.nodes, [&folder](const std::string& request) {
     return SendDevRequest(folder.value(), request);
   });
@@ -159,7 +169,10 @@ void AddDevSubcommands(CLI::App* dev, const std::shared_ptr<DevOptions>& options
   for (const DevSubcommand& spec : kDevSubcommands) {
     CLI::App* subcommand = dev->add_subcommand(spec.name, spec.description);
     if (spec.nodes_help != nullptr) {
-      AddNodes(subcommand, "N", &args->nodes, spec.nodes_help)->required(spec.needs_nodes);
+      const bool takes_all =
+          spec.name == std::string(kDevPowerOffRequest) || spec.name == std::string("start");
+      AddNodes(subcommand, "N", &args->nodes, spec.nodes_help, takes_all)
+          ->required(spec.needs_nodes);
     }
     subcommand
         ->add_option(

@@ -16,6 +16,9 @@ namespace cairn::cli {
 inline constexpr char kDevStopRequest[] = "stop";
 /// The reply is the result of DevStatusJson (dev_setup.h).
 inline constexpr char kDevStatusRequest[] = "status";
+/// Takes a list of nodes, or kAllDevNodes, because the nodes must lose power at the same instant.
+inline constexpr char kDevPowerOffRequest[] = "power-off";
+inline constexpr char kAllDevNodes[] = "all";
 
 /// Listens until the process exits, and calls `handler` on a new thread for each request.
 /// Requires: this process has claimed the folder (config/running_dev.h).

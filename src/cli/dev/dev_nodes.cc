@@ -21,6 +21,7 @@
 #include "base/common/return_if_error.h"
 #include "base/system/signal_name.h"
 #include "cli/server/log.h"
+#include "cli/server/server.h"
 
 namespace cairn::cli {
 namespace {
@@ -80,13 +81,22 @@ Result<std::string> FlipBit(const std::string& path) {
                      : "a bit was flipped at byte " + std::to_string(offset) + " of " + path;
 }
 
+Status CheckFaultsAllowed(const config::Cluster& cluster) {
+  return cluster.allow_faults
+             ? Status::Ok()
+             : Status::Denied(
+                   "this cluster allows no faults; set allow_faults = true under [cluster] in " +
+                   cluster.path);
+}
+
 }  // namespace
 
 DevNodes::DevNodes(std::string cluster_file, std::vector<std::string> variables,
-                   std::function<void(NodeId, const std::string&)> print)
+                   std::function<void(NodeId, const std::string&)> print, DevPower* power)
     : cluster_file_(std::move(cluster_file)),
       variables_(std::move(variables)),
-      print_(std::move(print)) {}
+      print_(std::move(print)),
+      power_(power) {}
 
 Status DevNodes::StopAll(int signal) {
   std::unique_lock lock(mutex_);
@@ -123,9 +133,9 @@ Result<config::Cluster> DevNodes::LoadFileWithNode(NodeId node) const {
 }
 
 Status DevNodes::Start(NodeId node) {
-  if (const Result<config::Cluster> file = LoadFileWithNode(node); !file.ok()) {
-    return file.status();
-  }
+  const Result<config::Cluster> file = LoadFileWithNode(node);
+  CAIRN_RETURN_IF_ERROR(file.status());
+  const std::lock_guard no_power_cut(power_mutex_);
   std::unique_lock lock(mutex_);
   // A node that a fault has killed closes its connections shortly before its process exits.
   changed_.wait_for(lock, kNodeExitTimeout, [&] { return children_[node].pid == 0; });
@@ -135,11 +145,25 @@ Status DevNodes::Start(NodeId node) {
   exited_.erase(node);
   children_[node].pid = -1;  // Starting.
   ++thread_count_;
-  std::thread([this, node] { Run(node); }).detach();
+  const std::string journal = power_ == nullptr ? "" : power_->BeforeStart(file.value(), node);
+  std::thread([this, node, journal] { Run(node, journal); }).detach();
   return Status::Ok();
 }
 
-void DevNodes::Run(NodeId node) {
+Status DevNodes::StartStopped() {
+  const Result<config::Cluster> file = config::LoadCluster(cluster_file_);
+  CAIRN_RETURN_IF_ERROR(file.status());
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, kNodeExitTimeout, [this] { return thread_count_ == 0; });  // As in Start.
+  lock.unlock();
+  const std::map<NodeId, int> running = RunningPids();
+  for (const config::NodeAddress& node : file->nodes) {
+    CAIRN_RETURN_IF_ERROR(running.contains(node.id) ? Status::Ok() : Start(node.id));
+  }
+  return Status::Ok();
+}
+
+void DevNodes::Run(NodeId node, const std::string& journal) {
   std::array<int, 2> input{};
   std::array<int, 2> output{};
   int status = 127 << 8;
@@ -157,6 +181,10 @@ void DevNodes::Run(NodeId node) {
     }
     for (std::string& variable : variables_) {
       variables.push_back(variable.data());
+    }
+    std::string journal_variable = kDevJournalVariable + ("=" + journal);
+    if (!journal.empty()) {
+      variables.push_back(journal_variable.data());
     }
     variables.push_back(nullptr);
     const int pid = ::fork();
@@ -183,6 +211,9 @@ void DevNodes::Run(NodeId node) {
     ::close(output[0]);
   }
   print_(node, DescribeWaitStatus(status));
+  if (power_ != nullptr) {
+    power_->AfterExit(node);
+  }
   const std::lock_guard lock(mutex_);
   ::close(std::exchange(children_[node], {}).input);
   exited_[node] = last_line.empty() ? DescribeWaitStatus(status) : last_line;
@@ -294,17 +325,40 @@ std::map<NodeId, std::string> DevNodes::ExitedNodes() {
 Result<std::string> DevNodes::Damage(NodeId node) {
   const Result<config::Cluster> cluster = LoadFileWithNode(node);
   CAIRN_RETURN_IF_ERROR(cluster.status());
-  if (!cluster->allow_faults) {
-    return Status::Denied(
-        "this cluster allows no faults; set allow_faults = true under [cluster] in " +
-        cluster->path);
-  }
+  CAIRN_RETURN_IF_ERROR(CheckFaultsAllowed(cluster.value()));
   StopIfRunning(node, SIGKILL);
   const Result<std::string> file =
       LargestLedgerFile(config::DefaultDataDirectory(cluster.value(), node) + "/ledger");
   Result<std::string> result = file.ok() ? FlipBit(file.value()) : file;
   const Status started = Start(node);
   return result.ok() && !started.ok() ? Result<std::string>(started) : result;
+}
+
+Result<std::string> DevNodes::PowerOff(std::vector<NodeId> nodes) {
+  const Result<config::Cluster> file = config::LoadCluster(cluster_file_);
+  CAIRN_RETURN_IF_ERROR(file.status());
+  CAIRN_RETURN_IF_ERROR(CheckFaultsAllowed(file.value()));
+  if (nodes.empty()) {
+    std::ranges::transform(file->nodes, std::back_inserter(nodes), &config::NodeAddress::id);
+  }
+  for (const NodeId node : nodes) {
+    CAIRN_RETURN_IF_ERROR(LoadFileWithNode(node).status());
+  }
+  const std::lock_guard no_start(power_mutex_);
+  for (const auto& [node, pid] : RunningPids()) {
+    if (std::ranges::count(nodes, node) > 0) {
+      ::kill(pid, SIGKILL);
+    }
+  }
+  std::string lines;
+  Code code = Code::kOk;
+  for (const NodeId node : nodes) {
+    StopIfRunning(node, SIGKILL);
+    const Result<std::string> loss = power_->Discard(node);
+    lines += (lines.empty() ? "" : "\n") + (loss.ok() ? loss.value() : loss.status().message());
+    code = loss.ok() ? code : loss.status().code();
+  }
+  return code == Code::kOk ? Result<std::string>(lines) : Status(code, lines);
 }
 
 }  // namespace cairn::cli

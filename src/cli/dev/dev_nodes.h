@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/common/status.h"
+#include "cli/dev/dev_power.h"
 #include "config/cluster.h"
 
 namespace cairn::cli {
@@ -18,9 +19,10 @@ namespace cairn::cli {
 class DevNodes {
  public:
   /// `variables` are added to the nodes' environment, each as NAME=VALUE. `print` receives each
-  /// line of a node's output without the newline, and is called from many threads.
+  /// line of a node's output without the newline, and is called from many threads. `power` is not
+  /// owned; PowerOff needs it.
   DevNodes(std::string cluster_file, std::vector<std::string> variables,
-           std::function<void(NodeId, const std::string&)> print);
+           std::function<void(NodeId, const std::string&)> print, DevPower* power = nullptr);
   ~DevNodes() { (void)StopAll(); }
   DevNodes(const DevNodes&) = delete;
   DevNodes& operator=(const DevNodes&) = delete;
@@ -29,6 +31,8 @@ class DevNodes {
   Status StopAll(int signal = SIGTERM);
   /// Starts the node. Returns kUsage if it is already running or is not in the cluster file.
   Status Start(NodeId node);
+  /// Starts each node of the cluster file that is not running.
+  Status StartStopped();
   /// Signals the node, and waits until it has exited. Returns false if it was not running.
   bool StopIfRunning(NodeId node, int signal);
   /// Like StopIfRunning, but returns kUsage if the node was not running or is not in the file.
@@ -45,6 +49,9 @@ class DevNodes {
   /// Kills the node, flips a bit in its ledger, and restarts it. Returns a message that names the
   /// damaged byte, or kDenied if the cluster does not allow faults.
   Result<std::string> Damage(NodeId node);
+  /// Kills the nodes at once, or all if `nodes` is empty, and discards what they have not synced.
+  /// Returns a line for each node, or kDenied if the cluster does not allow faults.
+  Result<std::string> PowerOff(std::vector<NodeId> nodes);
 
  private:
   struct Child {
@@ -53,7 +60,7 @@ class DevNodes {
   };
   /// Forks the node, and waits until it exits. Each node needs its own thread, because
   /// PR_SET_PDEATHSIG fires when the forking thread exits.
-  void Run(NodeId node);
+  void Run(NodeId node, const std::string& journal);
   /// Fails if one of these nodes, which have exited, has reported an error.
   Status CheckStopped(const std::vector<NodeId>& nodes);
   /// Passes each line to `print_` until the end of the output, and returns the last line.
@@ -64,6 +71,8 @@ class DevNodes {
   const std::string cluster_file_;
   std::vector<std::string> variables_;
   std::function<void(NodeId, const std::string&)> print_;
+  DevPower* const power_;
+  std::mutex power_mutex_;  // No node starts during a power cut. Lock this before mutex_.
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<NodeId, Child> children_;

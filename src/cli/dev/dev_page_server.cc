@@ -103,22 +103,13 @@ Result<std::string> InspectInChild(const std::string& directory) {
   return json_text;
 }
 
-std::filesystem::file_time_type LastChangeIn(const std::string& directory) {
-  std::error_code error;
-  auto last = std::filesystem::last_write_time(directory, error);
-  for (std::filesystem::recursive_directory_iterator at(directory, error), end; at != end;
-       at.increment(error)) {
-    last = std::max(last, at->last_write_time(error));
-  }
-  return last;
-}
-
-net::http::Reply DevDiskReply(const std::string& directory) {
+net::http::Reply DevDiskReply(const std::string& directory, const std::string& power_loss) {
   const Result<std::string> json_text = InspectInChild(directory);
   text::Json disk = text::Json::parse(json_text.ok() ? json_text.value() : "", nullptr, false);
   if (!disk.is_object()) {
     return ports::JsonError(500, "other", "can't read " + directory + "; try `cairn verify`");
   }
+  disk["power_loss"] = power_loss;
   if (!disk.contains("blocks")) {
     return {.status = 400, .body = text::Dump(disk)};
   }
@@ -136,9 +127,10 @@ net::http::Reply DevDiskReply(const std::string& directory) {
 
 }  // namespace
 
-DevPageServer::DevPageServer(const DevSetup* setup, ActionParser parse_action,
+DevPageServer::DevPageServer(const DevSetup* setup, DevPower* power, ActionParser parse_action,
                              const std::function<void(const std::string&)>& warn)
     : setup_(setup),
+      power_(power),
       parse_action_(std::move(parse_action)),
       tokens_(MakeAdminTokenRule(setup->cluster)),
       file_(setup->cluster),
@@ -193,9 +185,10 @@ void DevPageServer::ServeDisk(const net::http::ExchangePtr& exchange) {
   }
   std::thread([this, node, directory = config::DefaultDataDirectory(file_, node),
                cached = disk_cache_[node]] {
-    const auto changed = LastChangeIn(directory);
+    const DiskVersion changed{LastChangeIn(directory), power_->LastLoss(node)};
     const bool is_cached = changed == cached.first && cached.second.status == 200;
-    loop_.Post([this, node, changed, reply = is_cached ? cached.second : DevDiskReply(directory)] {
+    loop_.Post([this, node, changed,
+                reply = is_cached ? cached.second : DevDiskReply(directory, changed.second)] {
       disk_cache_[node] = {changed, reply};
       const auto waiting = disk_waiters_.extract(node);
       for (const net::http::ExchangePtr& reader : waiting.mapped()) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/dev/dev_power.h"
 #include "cli/dev/dev_relay.h"
 #include "cli/dev/dev_setup.h"
 #include "net/http/server.h"
@@ -25,21 +26,25 @@ class DevPageServer {
   /// Returns null for an unknown command.
   using ActionParser = std::function<DevAction(const std::string& line)>;
 
-  DevPageServer(const DevSetup* setup, ActionParser parse_action,
+  DevPageServer(const DevSetup* setup, DevPower* power, ActionParser parse_action,
                 const std::function<void(const std::string&)>& warn);
 
  private:
+  /// The modification time of a node's directory, and what a power cut has discarded there.
+  using DiskVersion = std::pair<std::filesystem::file_time_type, std::string>;
+
   void Serve(const net::http::ExchangePtr& exchange);
   void ServeDisk(const net::http::ExchangePtr& exchange);
 
   const DevSetup* const setup_;
+  DevPower* const power_;
   const ActionParser parse_action_;
   const ports::Authenticator tokens_;
   config::Cluster file_;  // The last valid version of the cluster file.
   // The requests that are waiting for a read of each node's directory. They share one read.
   std::map<NodeId, std::vector<net::http::ExchangePtr>> disk_waiters_;
-  // For each node, the directory's modification time before the last read, and that read's reply.
-  std::map<NodeId, std::pair<std::filesystem::file_time_type, net::http::Reply>> disk_cache_;
+  // For each node, the directory's version before the last read, and that read's reply.
+  std::map<NodeId, std::pair<DiskVersion, net::http::Reply>> disk_cache_;
   net::http::Loop loop_;
   DevRelay relay_{&loop_};
   net::http::Server server_;

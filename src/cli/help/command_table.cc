@@ -33,6 +33,7 @@ constexpr std::string_view kCommandExamples[] = {
     "cairn dev --nodes 3",
     "cairn dev --background --nodes 3",
     "cairn dev kill 3",
+    "cairn dev power-off all",
     "cairn dev start 3",
     "cairn dev stop",
     "cairn dev restart 3",
@@ -99,6 +100,7 @@ constexpr std::string_view kCommandExamples[] = {
     "cairn fault crash 2 after",
     "cairn fault slowDisk 2 200ms",
     "cairn fault fullDisk 2 on",
+    "cairn fault fakeSync 2 on",
     "cairn fault wipe 2",
     "cairn fault cutClients 2",
     "cairn fault breakWatches 2",
@@ -113,6 +115,7 @@ constexpr std::string_view kCommandExamples[] = {
     "cairn verify --cluster",
     "cairn verify data/node1",
     "cairn bench --clients 1,16 --seconds 5s",
+    "cairn bench --record writes.txt --seconds 1m",
 
     "cairn member list",
     "cairn member add 4 --host db4",

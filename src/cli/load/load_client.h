@@ -47,6 +47,8 @@ class LoadClient {
   [[nodiscard]] Micros due() const { return due_; }
   [[nodiscard]] Micros started_at() const { return started_at_; }
   [[nodiscard]] Code outcome() const { return outcome_; }
+  /// Returns the current write, or null during a read.
+  [[nodiscard]] ops::Write* write() { return is_write_ ? &*write_ : nullptr; }
   /// Returns the leader that the last reply named, or 0.
   [[nodiscard]] NodeId leader_hint() const { return leader_hint_; }
 

@@ -21,6 +21,8 @@ constexpr Micros kMembersCallInterval = 100'000;
 constexpr Micros kProgressInterval = 200'000;
 /// Nodes that don't reply to Hello within this time are left out, provided that another node did.
 constexpr Micros kHelloTimeout = 1'000'000;
+/// After a request to stop, the open operations get at most this time.
+constexpr Micros kStopTimeout = 1'000'000;
 /// Limits the replies read from one connection at a time, so that the others don't starve.
 constexpr int kMaxRepliesPerPoll = 256;
 constexpr Micros kNever = ~Micros{0};
@@ -86,7 +88,9 @@ Status LoadGenerator::Connect() {
   }
   const Micros began = environment_.now();
   Micros now = began;
-  while (!AllNodesReplied() && now - began < options_.timeout &&
+  const bool is_recorded = options_.op == LoadOp::kRecord;  // Such a run outlasts any outage.
+  while (!AllNodesReplied() && now - began < (is_recorded ? options_.duration : options_.timeout) &&
+         !(options_.should_stop && options_.should_stop()) &&
          (now - began < kHelloTimeout || !FindReadyConnection(0))) {
     for (LoadConnection& connection : connections_) {
       connection.Tick(now);
@@ -254,6 +258,9 @@ void LoadGenerator::FinishOperation(LoadClient& client, Code code, Micros now) {
   } else {
     recorder_->RecordFailure(code, client.due(), now);
   }
+  if (ops::Write* const write = client.write(); write != nullptr && options_.on_write) {
+    options_.on_write(write->request(), code, write->answer().slot);
+  }
   LeaveConnection(client);
   client.End();
   idle_.push_back(client.index());
@@ -329,6 +336,10 @@ void LoadGenerator::HandleReply(LoadConnection& from, const api::ClientReply& re
 
 void LoadGenerator::Tick(Micros now) {
   next_tick_ = now + kLoadTickInterval;
+  if (options_.should_stop && options_.should_stop()) {
+    recorder_->SetEnd(std::min(now, recorder_->end()));
+    options_.timeout = std::min(options_.timeout, kStopTimeout);
+  }
   for (LoadConnection& connection : connections_) {
     connection.Tick(now);
   }

@@ -38,6 +38,10 @@ struct LoadOptions {
   Micros timeout = 5'000'000;      ///< For one operation with all its retries.
   Micros try_timeout = 1'200'000;  ///< Time for a node to reply before the next one is tried.
   KeyPrefixes prefixes = {};
+  /// Gets each write with its outcome, and its slot if it was applied.
+  std::function<void(const Request& request, Code code, Slot slot)> on_write = nullptr;
+  /// Is polled, and ends the run early by returning true.
+  std::function<bool()> should_stop = nullptr;
 };
 
 struct LoadProgress {

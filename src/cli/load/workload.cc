@@ -16,7 +16,7 @@ Workload::Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::u
 }
 
 std::optional<LoadOperation> Workload::Next() {
-  if (op_ == LoadOp::kFill) {
+  if (op_ == LoadOp::kFill || op_ == LoadOp::kRecord) {
     return filled_ == keys_ ? std::nullopt : std::optional<LoadOperation>({true, filled_++});
   }
   const std::uint64_t bits = random_();

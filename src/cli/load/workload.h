@@ -29,9 +29,10 @@ inline void SetRandomBytes(std::uint64_t seed, std::size_t size, std::string* by
 
 enum class LoadOp : std::uint8_t {
   kPut,
-  kGet,   ///< Linearizable.
-  kMix,   ///< Half puts, half gets, at random.
-  kFill,  ///< Puts every key of the key space once.
+  kGet,     ///< Linearizable.
+  kMix,     ///< Half puts, half gets, at random.
+  kFill,    ///< Puts every key of the key space once.
+  kRecord,  ///< Like kFill, but for a given time.
 };
 
 struct LoadOperation {

@@ -39,6 +39,7 @@
 #include "net/wire/tcp.h"
 #include "node/checkpoints/archive.h"
 #include "node/connections.h"
+#include "node/faults/sync_faults.h"
 #include "node/node.h"
 #include "node/start/restart.h"
 #include "node/start/start_up.h"
@@ -306,6 +307,9 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
   const StartupSignalHandler signal_handler(signals, manager);
   const std::string directory =
       args.data.empty() ? config::DefaultDataDirectory(cluster, args.id) : args.data;
+  if (const char* const journal = std::getenv(kDevJournalVariable)) {
+    node::JournalSyncs(directory, journal);
+  }
   storage::TrackDirectory(storage::AbsolutePath(directory), [manager] { manager->PingWatchdog(); });
   ProgressBar bar;
   JoinFileMonitor monitor(args, cluster);

@@ -52,7 +52,7 @@ api::ChainCall Take(const wire::ChainCall& from, FieldCheck& check) {
 
 api::FaultCall Take(const wire::FaultCall& from, FieldCheck& check) {
   const int kind = from.kind();
-  check.Require(kind >= wire::FaultCall::FAIL_LINK && kind <= wire::FaultCall::INTERCEPT,
+  check.Require(kind >= wire::FaultCall::FAIL_LINK && kind <= wire::FaultCall::REAL_SYNC,
                 "it asks for a fault that this version does not know");
   const bool link = kind < wire::FaultCall::FAIL_PROCESS;
   api::FaultCall call;

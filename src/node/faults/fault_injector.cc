@@ -14,6 +14,7 @@
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "node/faults/call_description.h"
+#include "node/faults/sync_faults.h"
 
 namespace cairn::node {
 namespace {
@@ -80,6 +81,12 @@ Result<std::string> FaultInjector::Apply(const api::FaultCall& call) {
       return FullDisk(true);
     case Kind::kFreeDisk:
       return FullDisk(false);
+    case Kind::kFakeSync:
+      SetFakeSync(true);
+      return std::string("its disk only pretends to sync");
+    case Kind::kRealSync:
+      SetFakeSync(false);
+      return std::string("its disk really syncs");
     case Kind::kWipe:
       wipe_requested_ = true;
       return std::string("it moves all its data aside and restarts empty");
@@ -202,6 +209,9 @@ void FaultInjector::AddNotes(api::StatusReport* report) const {
   }
   if (full_disk_) {
     report->AddNote(NoteCode::kFullDisk, "treats its disk as full (fullDisk off ends it)");
+  }
+  if (IsSyncFake()) {
+    report->AddNote(NoteCode::kFakeSync, "its disk only pretends to sync (fakeSync off ends it)");
   }
 }
 

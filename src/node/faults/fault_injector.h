@@ -1,8 +1,8 @@
 #pragma once
 // FaultInjector lets a user make a running node wait, crash at a chosen moment, or lose its disk,
-// to see how the other nodes react. The driver sends and commits through this class. No fault
-// violates a consensus rule: messages are late or lost, a disk is slow, full or gone, or a process
-// dies. Commands end the lasting faults, and so does the end of the process.
+// to see how the other nodes react. The driver sends and commits through this class. No fault but a
+// fake sync violates a consensus rule: messages are late or lost, a disk is slow, full or gone, or a
+// process dies. Commands end the lasting faults, and so does the end of the process.
 
 #include <cstdint>
 #include <functional>

@@ -118,7 +118,7 @@ void CallAndExpect(RequestContext& context, api::CallBody body, Callback callbac
 }
 
 using Kind = api::FaultCall::Kind;
-constexpr std::array<std::pair<std::string_view, Kind>, 15> kFaults = {
+constexpr std::array<std::pair<std::string_view, Kind>, 17> kFaults = {
     {{"failLink", Kind::kFailLink},
      {"fixLink", Kind::kFixLink},
      {"failProcess", Kind::kFailProcess},
@@ -133,6 +133,8 @@ constexpr std::array<std::pair<std::string_view, Kind>, 15> kFaults = {
      {"slowDisk", Kind::kSlowDisk},
      {"fullDisk", Kind::kFullDisk},
      {"freeDisk", Kind::kFreeDisk},
+     {"fakeSync", Kind::kFakeSync},
+     {"realSync", Kind::kRealSync},
      {"wipe", Kind::kWipe}}};
 
 void ServeLiveness(RequestContext& context) {

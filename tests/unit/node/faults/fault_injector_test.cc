@@ -51,6 +51,7 @@ TEST_F(StopsTest, EachIsShownUntilItsOppositeEndsIt) {
         {Kind::kCrashAfterCommit, 0, Kind::kCrashNever,
          "will crash after a sync (crash off cancels that)\n"},
         {Kind::kSlowDisk, 1, Kind::kSlowDisk, "1 ms longer (slowDisk 0 ends it)\n"},
+        {Kind::kFakeSync, 0, Kind::kRealSync, "pretends to sync (fakeSync off ends it)\n"},
         {Kind::kFullDisk, 0, Kind::kFreeDisk, "as full (fullDisk off ends it)\n"}}) {
     EXPECT_FALSE(Contains(Notes(), pair.shown));
     EXPECT_TRUE(Do(pair.begin, pair.ms).ok());

@@ -18,6 +18,7 @@ export const FAULT_DESCRIPTIONS = {
   crash_before: 'It will crash before its next sync.',
   crash_after: 'It will crash after its next sync.',
   slow_disk: 'Its syncs take longer.',
+  fake_sync: 'Its disk only pretends to sync.',
 };
 
 export const isCutOff = (node) => node.reach === 'alone' || node.reach === 'apart';

@@ -1,6 +1,6 @@
 // Builds the live grid of disks, which shows each node's block in each recent slot. Pure.
 
-import { formatCount, formatList, formatNodes, formatSlots, formatValue, truncate } from './dom.js';
+import { capitalize, formatCount, formatList, formatNodes, formatSlots, formatValue, truncate } from './dom.js';
 
 /**
  * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to
@@ -57,7 +57,7 @@ export function gridCaption({ rows }, selected) {
     const { promised, decided, tip } = row.disk;
     return `Node ${row.id}'s ${row.source} shows that it had ${formatList([promised ? `promised ballot ${promised}` : 'promised nothing',
       tip > decided ? `accepted ${formatSlots(decided + 1, tip)}, with no decision stored` : `stored the decided blocks up to slot ${formatCount(tip)}`])}.${
-      row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}`;
+      row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}${row.disk.power_loss ? ` ${capitalize(row.disk.power_loss)}.` : ''}`;
   }
   const idsWithCell = (test) => rows.filter(({ cells }) => cells.some(test)).map(({ id }) => id);
   const rivals = idsWithCell(({ variant }) => variant > 0);

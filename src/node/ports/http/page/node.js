@@ -99,7 +99,7 @@ export class NodePanel {
     const { id, up, now } = node;
     const fault = (name, isCrash = false) => () => this.do(node, () =>
       this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash, name === 'failProcess' || name === 'wipe');
-    const dev = (name) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${id}`));
+    const dev = (name, nodes = id) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${nodes}`));
     const paused = state.word === 'paused';
     const full = this.isFull(now);
     const has = (...names) => names.some((name) => now.faults[name]);
@@ -110,6 +110,7 @@ export class NodePanel {
       : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capitalize(when)}`, true)]);
     const common = [
       !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
+      !up && this.cluster.dev && ['Start all', 'cairn dev start', dev('start', 'all')],
       up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
       crash('before'),
       crash('after'),
@@ -123,6 +124,10 @@ export class NodePanel {
         : ['Pause it', `cairn fault pause ${id}`, fault('pause')]),
       up && !paused && (full ? ['Free its disk', `cairn fault fullDisk ${id} off`, fault('freeDisk')]
         : ['Fill its disk', `cairn fault fullDisk ${id} on`, fault('fullDisk')]),
+      up && (has('fake_sync') ? ['Really sync', `cairn fault fakeSync ${id} off`, fault('realSync')]
+        : ['Fake its syncs', `cairn fault fakeSync ${id} on`, fault('fakeSync')]),
+      this.cluster.dev && ['Cut its power', `cairn dev power-off ${id}`, dev('power-off')],
+      this.cluster.dev && ['Cut all power', 'cairn dev power-off all', dev('power-off', 'all')],
       up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
       this.cluster.dev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
       node.role && ['Remove it', `cairn ${this.cluster.dev ? 'dev' : 'member'} remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
