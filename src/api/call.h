@@ -81,8 +81,6 @@ struct FaultCall {
   NodeId a = 0;          ///< Links only: one end, the node that is called.
   NodeId b = 0;          ///< Links: the other end. kDelay: towards this node; 0: towards all.
   std::uint32_t ms = 0;  ///< kDelay and kSlowDisk; 0 ends them.
-  /// A crash waits for the commit that holds this write of a client, counted from 1. 0: the next commit.
-  std::uint32_t write = 0;
   std::string interception = {};  ///< kIntercept: see proto/crashtest/crashtest.proto.
 };
 

@@ -99,7 +99,7 @@ bool Driver::BeginCommit(const replica::LedgerWrite& write) {
   }
   // An injected crash waits for a vote or a block, however long the user takes to cause one.
   if (!write.is_idle) {
-    stops_.BeforeCommit(write.blocks);
+    stops_.BeforeCommit();
   }
   const Micros began = system::MonotonicNow();
   WhileBeating([this, &write] {

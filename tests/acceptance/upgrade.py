@@ -1,7 +1,7 @@
-"""Takes a cluster of release 0.6.0 to today's binary and back, node by node and under load, once
-from cluster version 4 and once from version 5. tests/upgrade/README.md lists the steps.
+"""Takes a cluster of release 0.7.0 to today's binary and back, node by node and under load.
+tests/upgrade/README.md lists the steps.
 
-Without --old, 0.6.0 is built from the git history, once, into ~/.cache/cairn/releases. That build
+Without --old, 0.7.0 is built from the git history, once, into ~/.cache/cairn/releases. That build
 needs these packages.
 
 packages: git librocksdb-dev libmimalloc-dev libxxhash-dev libspdlog-dev libfmt-dev
@@ -21,14 +21,13 @@ from history import binary_of  # noqa: E402
 from mixed_cluster import MixedCluster  # noqa: E402
 from round_trip import RoundTrip  # noqa: E402
 
-PREVIOUS_RELEASE = "1064a802"
+PREVIOUS_RELEASE = "9ad62ecd"
 
 
-def passes(programs, version):
-    print(f"From cluster version {version}", flush=True)
-    cluster = MixedCluster(programs, version)
+def passes(programs):
+    cluster = MixedCluster(programs)
     try:
-        RoundTrip(cluster).play(version)
+        RoundTrip(cluster).play()
         return True
     except AssertionError as error:
         cluster.keep = True
@@ -49,15 +48,12 @@ def executable(path):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\npackages:")[0])
     parser.add_argument("--old", type=executable, metavar="BINARY",
-                        help="a binary of 0.6.0 (else it is built)")
+                        help="a binary of 0.7.0 (else it is built)")
     parser.add_argument("--new", type=executable, metavar="BINARY", default=PROGRAM,
                         help="today's binary (else $CAIRN_PROGRAM, else build/cairn)")
-    parser.add_argument("--only", type=int, choices=(4, 5),
-                        help="begin only at this cluster version")
     options = parser.parse_args()
     programs = {"old": options.old or binary_of(PREVIOUS_RELEASE), "new": options.new}
-    versions = [options.only] if options.only else [4, 5]
-    return 0 if all(passes(programs, version) for version in versions) else 1
+    return 0 if passes(programs) else 1
 
 
 if __name__ == "__main__":

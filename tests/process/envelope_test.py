@@ -5,7 +5,7 @@ from harness.case import ProcessTest, steady_leader
 
 WELCOME, ANSWER, CHAIN = 16, 17, 19
 USAGE = 2
-# The field `speaks` of a CallEnvelope, with the value 5.
+# Field 6 of a CallEnvelope, which is reserved, as clients of 0.7.0 send it.
 SPEAKS = b"\x30\x05"
 
 
@@ -27,9 +27,8 @@ class Envelope(ProcessTest):
         ((_, kind, body),) = raw.replies_in(frame)
         return kind, dict(raw.fields_of(body))
 
-    def test_a_client_without_speaks_reads_the_large_value_that_it_put(self):
-        self.assertTrue(self.header.endswith(SPEAKS), "a node of 0.6.0 needs this field")
-        header = self.header.removesuffix(SPEAKS)
+    def test_a_client_of_0_7_0_reads_the_large_value_that_it_put(self):
+        header = self.header + SPEAKS
         value = b"v" * 1_200_000
         _, written = self.ask(header, raw.request(key=b"k", value=value))
         self.assertNotIn(1, written, "an error code")

@@ -89,9 +89,6 @@ replica::Token Calls::TrackRequest(const InboundCall& call, RequestKind kind) {
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
                                                   (manage != nullptr && manage->changes_members()));
-  if (awaits_apply) {  // A leader before release 0.6 does not infer this from a forwarded write.
-    replica_->NoteWatched(replica::kWatchedAfterWrite);
-  }
   return open_requests_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply})
       .first->first;
 }

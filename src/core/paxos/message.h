@@ -81,7 +81,6 @@ struct Heartbeat {
   Slot kept = 0;         ///< The size of the last head that the sender has durably kept; 0: none.
   Micros wall = 0;       ///< The sender's time of day.
   // The tests of links (core/replica/stuck_links.h).
-  bool tests_links = false;       ///< False: an older release, which knows none of these fields.
   std::uint32_t stuck = 0;        ///< Bit i: large messages of node i do not reach the sender.
   std::uint64_t wanted_test = 0;  ///< Each new value asks the receiver for one test; 0: none.
   bool was_stuck = false;         ///< Before its restart, the receiver had the sender in `stuck`.

@@ -30,10 +30,7 @@ void StuckLinks::OnMessage(const Inbound& inbound) {
     return;
   }
   Outgoing& out = outgoing_.at(inbound.from);
-  if (!beat->tests_links) {
-    in = {};
-    out = {};
-  } else if (HasNode(beat->stuck, core_.options.self)) {
+  if (HasNode(beat->stuck, core_.options.self)) {
     out.reported_by = inbound.stamp.run_id;
   } else if (out.reported_by == inbound.stamp.run_id) {
     out.reported_by.reset();
@@ -63,7 +60,7 @@ void StuckLinks::Tick(const ArrivalTracker& arrivals) {
   };
   for (const NodeId peer : core_.election.peers()) {
     const paxos::Heartbeat* const last = core_.election.Last(peer);
-    if (last == nullptr || !last->tests_links) {
+    if (last == nullptr) {
       continue;
     }
     Incoming& in = incoming_.at(peer);
@@ -83,7 +80,6 @@ void StuckLinks::Tick(const ArrivalTracker& arrivals) {
 }
 
 void StuckLinks::FillHeartbeat(NodeId peer, paxos::Heartbeat* beat) {
-  beat->tests_links = true;
   beat->stuck = 0;
   for (const NodeId node : core_.election.peers()) {
     beat->stuck |= incoming_.at(node).is_stuck ? 1U << node : 0U;

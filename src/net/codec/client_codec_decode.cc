@@ -59,7 +59,6 @@ api::FaultCall Take(const wire::FaultCall& from, FieldCheck& check) {
   call.a = link ? CheckedNodeNotNone(from.a(), check) : CheckedNode(from.a(), check);
   call.b = link ? CheckedNodeNotNone(from.b(), check) : CheckedNode(from.b(), check);
   call.ms = from.ms();
-  call.write = from.write();
   call.interception = from.interception();
   if (check.ok()) {
     call.kind = static_cast<api::FaultCall::Kind>(kind);

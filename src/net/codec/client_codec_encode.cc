@@ -26,8 +26,6 @@ Envelope WithHeader(const ClientHeader& header) {
   if constexpr (std::is_same_v<Envelope, ReplyEnvelope>) {
     envelope.set_node(header.node);
     envelope.set_members_at(header.members_at);
-  } else {
-    envelope.set_speaks(kNewestVersion);  // Only nodes of 0.6.0 read it.
   }
   return envelope;
 }
@@ -84,7 +82,6 @@ void Put(const api::FaultCall& from, wire::Call& call) {
   to->set_a(from.a);
   to->set_b(from.b);
   to->set_ms(from.ms);
-  to->set_write(from.write);
   to->set_interception(from.interception);
 }
 

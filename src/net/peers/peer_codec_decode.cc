@@ -68,7 +68,6 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .reserve = from.reserve(),
           .kept = CheckedSlot(from.kept(), check),
           .wall = from.wall(),
-          .tests_links = from.tests_links(),
           .stuck = from.stuck() & kNodeBits,
           .wanted_test = from.wanted_test(),
           .was_stuck = from.was_stuck(),

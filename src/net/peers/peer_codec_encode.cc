@@ -74,10 +74,8 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_reserve(from.reserve);
   to->set_kept(from.kept);
   to->set_wall(from.wall);
-  to->set_signs_statements(true);
-  to->set_signs_changes(true);
   to->set_lacks_cluster_key(from.lacks_cluster_key);
-  to->set_tests_links(from.tests_links);
+  to->set_tests_links(true);  // Without it, a node of 0.7.0 does not test the link.
   to->set_stuck(from.stuck);
   to->set_wanted_test(from.wanted_test);
   to->set_was_stuck(from.was_stuck);
@@ -322,9 +320,6 @@ void FillHeader(const PeerHeader& header, PeerEnvelope& envelope) {
   envelope.set_from(header.from);
   envelope.set_to(header.to);
   envelope.set_incarnation(header.incarnation);
-  // Only nodes of 0.6.0 read these two fields.
-  envelope.set_echoes(true);
-  envelope.set_multipart(true);
   FillStamp(header.stamp, envelope.mutable_stamp());
   if (header.seen.incarnation != 0) {
     FillSeen(header.seen, envelope.mutable_seen());

@@ -13,7 +13,6 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
-#include "node/faults/call_description.h"
 #include "node/faults/sync_faults.h"
 
 namespace cairn::node {
@@ -30,22 +29,6 @@ std::string DescribeHeldKind(HeldKind kind) {
 }
 
 }  // namespace
-
-void WriteCountdown::Count(std::span<const BlockPtr> blocks) {
-  for (const BlockPtr& block : blocks) {
-    for (const Request& request : block->requests) {
-      if (expired()) {
-        return;
-      }
-      const std::string write = DescribeWrite(request, "").name();
-      if (!write.empty() && seen_.emplace(request.client, request.sequence).second) {
-        // Bypasses the log, which may drop a line or still have it queued at the crash.
-        const std::string line = fmt::format("client write {}: {}\n", seen_.size(), write);
-        [[maybe_unused]] const ssize_t written = ::write(STDOUT_FILENO, line.data(), line.size());
-      }
-    }
-  }
-}
 
 FaultInjector::FaultInjector(net::PeerNetwork* peers, ports::ClientPort* port,
                              std::function<void(std::span<const replica::Outbound>)> on_send)
@@ -70,11 +53,11 @@ Result<std::string> FaultInjector::Apply(const api::FaultCall& call) {
     case Kind::kResume:
       return std::string(std::exchange(paused_, false) ? "it goes on" : "it was not paused");
     case Kind::kCrashBeforeCommit:
-      return ArmCrash(Crash::kBeforeCommit, call.write);
+      return ArmCrash(Crash::kBeforeCommit);
     case Kind::kCrashAfterCommit:
-      return ArmCrash(Crash::kAfterCommit, call.write);
+      return ArmCrash(Crash::kAfterCommit);
     case Kind::kCrashNever:
-      return ArmCrash(Crash::kNever, 0);
+      return ArmCrash(Crash::kNever);
     case Kind::kSlowDisk:
       return SlowDisk(call.ms);
     case Kind::kFullDisk:
@@ -144,19 +127,13 @@ std::string FaultInjector::Release() {
                      held == 1 ? "message leaves now" : "messages leave now");
 }
 
-Result<std::string> FaultInjector::ArmCrash(Crash when, std::uint32_t write) {
-  if (write > WriteCountdown::kMaxWrites) {
-    return Status::Usage(
-        fmt::format("a crash waits for {} writes at most", WriteCountdown::kMaxWrites));
-  }
+std::string FaultInjector::ArmCrash(Crash when) {
   crash_ = when;
-  countdown_ = WriteCountdown(write);
   if (when == Crash::kNever) {
-    return std::string("it will not crash at a sync");
+    return "it will not crash at a sync";
   }
-  return fmt::format(
-      "it will crash {} {}", when == Crash::kBeforeCommit ? "before" : "after",
-      countdown_.expired() ? "its next sync" : fmt::format("it syncs write {}", write));
+  return fmt::format("it will crash {} its next sync",
+                     when == Crash::kBeforeCommit ? "before" : "after");
 }
 
 Result<std::string> FaultInjector::SlowDisk(std::uint32_t ms) {
@@ -239,10 +216,7 @@ void FaultInjector::SendDueMessages() {
   }
 }
 
-void FaultInjector::BeforeCommit(std::span<const BlockPtr> blocks) {
-  countdown_.Count(blocks);
-  MaybeCrash(Crash::kBeforeCommit);
-}
+void FaultInjector::BeforeCommit() const { MaybeCrash(Crash::kBeforeCommit); }
 
 void FaultInjector::AfterCommit() const { MaybeCrash(Crash::kAfterCommit); }
 
@@ -251,7 +225,7 @@ std::function<void()> FaultInjector::DiskDelay() const {
 }
 
 void FaultInjector::MaybeCrash(Crash when) const {
-  if (crash_ == when && countdown_.expired()) {
+  if (crash_ == when) {
     spdlog::warn("dies now, right {} a commit, as requested",
                  when == Crash::kBeforeCommit ? "before" : "after");
     std::this_thread::sleep_for(kSendGracePeriod);

@@ -6,37 +6,17 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/call.h"
-#include "base/common/block.h"
 #include "net/peers/peer_network.h"
 #include "node/faults/message_delayer.h"
 #include "node/ports/client_port.h"
 
 namespace cairn::node {
-
-/// Counts client writes up to the one at which an injected crash happens, and prints each with its
-/// number. The cluster's own records, lease expiries, read-only transactions and retransmissions do
-/// not count.
-class WriteCountdown {
- public:
-  /// Bounds the memory for recognizing retransmissions.
-  static constexpr std::uint32_t kMaxWrites = 1'000'000;
-
-  explicit WriteCountdown(std::uint32_t writes = 0) : writes_(writes) {}
-
-  void Count(std::span<const BlockPtr> blocks);
-  [[nodiscard]] bool expired() const { return seen_.size() == writes_; }
-
- private:
-  std::uint32_t writes_;
-  std::set<std::pair<ClientId, Sequence>> seen_;
-};
 
 class FaultInjector {
  public:
@@ -61,7 +41,7 @@ class FaultInjector {
   void SendDueMessages();
 
   /// Call these right before and right after each ledger commit. They may kill the process.
-  void BeforeCommit(std::span<const BlockPtr> blocks);
+  void BeforeCommit() const;
   void AfterCommit() const;
 
   /// Sets the function that runs before an injected crash. It must send nothing but the trace.
@@ -90,7 +70,7 @@ class FaultInjector {
   Result<std::string> Delay(NodeId peer, std::uint32_t ms);
   std::string Hold(HeldKind kind);
   std::string Release();
-  Result<std::string> ArmCrash(Crash when, std::uint32_t write);
+  std::string ArmCrash(Crash when);
   Result<std::string> SlowDisk(std::uint32_t ms);
   std::string FullDisk(bool full);
   void MaybeCrash(Crash when) const;
@@ -101,7 +81,6 @@ class FaultInjector {
   std::function<void(const char* when)> on_crash_ = [](const char*) {};
   MessageDelayer delayer_;
   Crash crash_ = Crash::kNever;
-  WriteCountdown countdown_;
   std::uint32_t slow_disk_ms_ = 0;
   bool paused_ = false;
   bool full_disk_ = false;

@@ -12,10 +12,9 @@ class MixedCluster(Cluster):
     """Three nodes, each of the kind "old" or "new". Nodes that come later are new. Commands other
     than `member` use the old binary."""
 
-    def __init__(self, programs, first_version):
+    def __init__(self, programs):
         super().__init__(3, prefix="cairn-upgrade-")
         self.programs = programs
-        self.server_words = ("--cluster-version", str(first_version))
         self.kinds = dict.fromkeys(self.nodes, "old")
         # The shell puts the node's program in the place of the one that Node.start names.
         self.wrap_of = lambda node: (

@@ -211,22 +211,20 @@ class RoundTrip:
             self.read_puts(client, keys, "--stale", "--node", str(node_id))
         self.say("each node has all values")
 
-    def play(self, first_version):
+    def play(self):
         cluster = self.cluster
         cluster.ok("keys", "init")
         cluster.form()
         receipts = [self.make_receipt("old")]
         cluster_key = cluster.ok("key").text.strip()
-        assert (versions := self.versions()) == {first_version}, versions
+        assert (versions := self.versions()) == {NEWEST}, versions
         self.begin_load("round-trip")
         self.prune_all()
         self.replace(1, 4, "old")
-        # A follower goes back at once, so its directory may still have the first version.
         follower = cluster.follower()
         self.restart(follower, "new")
         self.restart(follower, "old")
         self.change_all_to("new")
-        wait_until(f"all nodes are at version {NEWEST}", lambda: self.versions() == {NEWEST})
         self.read_at_each_node()
         receipts.append(self.make_receipt("new"))
         self.prune_all()

@@ -123,7 +123,6 @@ class RandomMessages {
             true,
             900,
             Wide(),
-            true,
             static_cast<std::uint32_t>(Number(1, 511)) << 1,
             Wide(),
             true,
@@ -196,7 +195,7 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kFailLink, Node(), Node(), 0},
             api::FaultCall{api::FaultCall::Kind::kFixLink, Node(), Node(), 0},
             api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0},
-            api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000, 7},
+            api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
             api::BackupCall{api::BackupCall::Step::kParts, AnySlot(), AnySlot(), AnySlot(), Wide()},
@@ -390,9 +389,8 @@ inline auto Fields(const api::Answer& m) {
 inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
-                  m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall,
-                  m.tests_links, m.stuck, m.wanted_test, m.was_stuck, m.is_test, m.digests,
-                  m.lacks_cluster_key);
+                  m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall, m.stuck,
+                  m.wanted_test, m.was_stuck, m.is_test, m.digests, m.lacks_cluster_key);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -469,7 +467,7 @@ inline auto Fields(const api::RangePart& m) {
   return std::tie(m.entries, m.count, m.next, m.slot, m.revision, m.change_offset, m.compacted);
 }
 inline auto Fields(const api::ChainCall& m) { return std::tie(m.first, m.last); }
-inline auto Fields(const api::FaultCall& m) { return std::tie(m.kind, m.a, m.b, m.ms, m.write); }
+inline auto Fields(const api::FaultCall& m) { return std::tie(m.kind, m.a, m.b, m.ms); }
 inline auto Fields(const api::TraceCall& m) { return std::tie(m.kinds, m.life, m.after, m.within); }
 inline auto Fields(const api::Welcome& m) {
   return std::tie(m.node, m.cluster_name, m.cluster, m.decided, m.leader);

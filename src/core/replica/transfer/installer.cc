@@ -190,9 +190,8 @@ bool Installer::IsStalled(Micros progress_at) const {
 std::vector<NodeId> Installer::PeersWithFiles() const {
   std::vector<NodeId> peers;
   std::ranges::copy_if(core_.election.peers(), std::back_inserter(peers), [&](NodeId node) {
-    const paxos::Heartbeat* const last = core_.election.Last(node);
     return core_.election.Linked(node, core_.now) &&
-           (last->base != 0 || (copy_fetch_ && last->version >= kThirdVersion));
+           (core_.election.Last(node)->base != 0 || copy_fetch_);
   });
   return peers;
 }

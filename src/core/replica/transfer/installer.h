@@ -91,7 +91,7 @@ class Installer {
   [[nodiscard]] bool IsStalled(Micros progress_at) const;
   /// Returns whether no part has arrived for a while, and all connected peers have a later base.
   [[nodiscard]] bool IsPrunedEverywhere(const FileFetch& fetch) const;
-  /// Returns the connected peers that may have a file. Older releases don't understand FetchPart.
+  /// Returns the connected peers that may have a file.
   [[nodiscard]] std::vector<NodeId> PeersWithFiles() const;
   [[nodiscard]] bool MayFetch() const;
   void RequestBases();

@@ -47,12 +47,12 @@ replica::ForwardWrite Put(const std::string& value) {
   return {.token = 1, .request = std::move(request)};
 }
 
-// A node of 0.6.0 turns flow control and multipart frames off for a peer that omits these fields.
-TEST(PeerCodecTest, EveryFrameAnnouncesEchoesAndMultipart) {
+// A node of 0.7.0 does not test its link to a peer that omits this field.
+TEST(PeerCodecTest, EveryHeartbeatAnnouncesLinkTests) {
   wire::PeerEnvelope envelope;
-  ASSERT_TRUE(envelope.ParseFromString(Frame(RandomMessages(1).Header(), Put("v")).value()));
-  EXPECT_TRUE(envelope.echoes());
-  EXPECT_TRUE(envelope.multipart());
+  ASSERT_TRUE(
+      envelope.ParseFromString(Frame(RandomMessages(1).Header(), paxos::Heartbeat{}).value()));
+  EXPECT_TRUE(envelope.messages(0).heartbeat().tests_links());
 }
 
 TEST(PeerCodecTest, EveryVerbArrivesAsItWasSentInItsPlace) {
