@@ -26,6 +26,35 @@ const api::StatusReport* MostCurrentReport(const std::vector<NodeReport>& report
   return best;
 }
 
+/// Returns the leader of the highest ballot that has a quorum, or 0. The leader's own report
+/// overrides what a follower still believes.
+NodeId FindReportedLeader(const std::vector<NodeReport>& reports) {
+  const api::ReplicaStatus* best = nullptr;
+  for (const NodeReport& node : reports) {
+    if (!node.report || !node.report->replica.quorum || node.report->replica.leader == 0) {
+      continue;
+    }
+    const api::ReplicaStatus& status = node.report->replica;
+    const api::StatusReport* const leader = FindReport(reports, status.leader);
+    const bool is_denied = leader != nullptr && (leader->replica.role != api::NodeRole::kLeader ||
+                                                 !leader->replica.quorum);
+    if (!is_denied && (best == nullptr || best->ballot < status.ballot)) {
+      best = &status;
+    }
+  }
+  return best == nullptr ? 0 : best->leader;
+}
+
+bool IsFollowedByMajority(const std::vector<NodeReport>& reports, const api::StatusReport& leader) {
+  const Members& table = leader.members.table;
+  const auto follows = [&](const NodeReport& node) {
+    return node.report && node.report->replica.leader == leader.replica.node &&
+           node.report->era == leader.era && IsVotingNode(table, *node.report);
+  };
+  const std::size_t voters = table.entries.empty() ? reports.size() : table.CountVoters();
+  return static_cast<std::size_t>(std::ranges::count_if(reports, follows)) >= QuorumOf(voters);
+}
+
 /// `own` is the member's report, and `leader` a leader's report with its links. Both may be null.
 MemberState BuildMemberState(const Member& member, const api::StatusReport* own,
                              const api::StatusReport* leader) {
@@ -79,19 +108,29 @@ const api::StatusReport* FindReport(const std::vector<NodeReport>& reports, Node
   return found == reports.end() || !found->report ? nullptr : &*found->report;
 }
 
+bool IsVotingNode(const Members& table, const api::StatusReport& node) {
+  const api::NodeRole role = node.replica.role;
+  const Member* const member = table.Find(node.replica.node);
+  // A node reports no table until it has applied the block that names the members.
+  return (role == api::NodeRole::kLeader || role == api::NodeRole::kFollower ||
+          role == api::NodeRole::kCandidate) &&
+         (table.entries.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
+}
+
 MembershipView BuildMembershipView(const std::vector<NodeReport>& reports) {
   MembershipView membership;
   const api::StatusReport* const best = MostCurrentReport(reports);
   if (best != nullptr) {
     membership.is_known = true;
     membership.table = best->members.table;
-    membership.leader = best->replica.quorum ? best->replica.leader : 0;
     membership.decided = std::max(best->replica.decided, best->replica.goal);
     membership.waiting_for = best->members.waits;
     membership.cluster_key = best->cluster_key;
   }
-  const bool has_leader_links = !membership.table.entries.empty() && membership.leader != 0 &&
-                                best->replica.role == api::NodeRole::kLeader;
+  membership.leader = FindReportedLeader(reports);
+  const api::StatusReport* const leader = FindReport(reports, membership.leader);
+  membership.is_leader_confirmed = leader != nullptr && IsFollowedByMajority(reports, *leader);
+  const bool has_leader_links = !membership.table.entries.empty() && leader == best;
   if (membership.table.entries.empty()) {
     for (const NodeReport& node : reports) {
       membership.table.entries.push_back({.id = node.node});

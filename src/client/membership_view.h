@@ -1,6 +1,6 @@
 #pragma once
-// Combines the nodes' status reports into one view of the members: who votes, who is connected, and
-// who lags. Commands that need these facts use it instead of the cluster file.
+// Combines the nodes' status reports into one view of the members: who leads, who votes, who is
+// connected, and who lags. Commands that need these facts use it instead of the cluster file.
 
 #include <optional>
 #include <string>
@@ -28,6 +28,9 @@ struct MembershipView {
   std::vector<MemberState> members = {};  ///< In the order of the table.
   bool is_known = false;                  ///< At least one node has replied.
   NodeId leader = 0;                      ///< 0 if no node has a leader with a quorum.
+  /// The leader has replied, and a majority of the voters report that they follow it. The leader's
+  /// own report does not show that, because it notices the loss of its majority late.
+  bool is_leader_confirmed = false;
   Slot decided = 0;
   std::string waiting_for = {};  ///< What an open change or a joining node waits for.
   std::string cluster_key = {};
@@ -42,6 +45,9 @@ struct MembershipView {
 /// Returns the node's status report, or null if `reports` has none.
 [[nodiscard]] const api::StatusReport* FindReport(const std::vector<NodeReport>& reports,
                                                   NodeId node);
+
+/// Returns whether the node reports a voter's role, and `table` lets its data directory vote.
+[[nodiscard]] bool IsVotingNode(const Members& table, const api::StatusReport& node);
 
 [[nodiscard]] MembershipView BuildMembershipView(const std::vector<NodeReport>& reports);
 

@@ -16,43 +16,15 @@ std::string NodeMessage(NodeId node, const std::string& message) {
   return "node " + std::to_string(node) + " " + message;
 }
 
-bool IsVotingNode(const Members& table, const api::StatusReport& node) {
-  const api::NodeRole role = node.replica.role;
-  const Member* const member = table.Find(node.replica.node);
-  // A node reports no table until it has applied the block that names the members.
-  return (role == api::NodeRole::kLeader || role == api::NodeRole::kFollower ||
-          role == api::NodeRole::kCandidate) &&
-         (table.entries.empty() || (member != nullptr && member->VotesAs(node.incarnation)));
-}
-
-/// Returns the leader that a majority follows, or null. The leader's own report is not enough,
-/// because it notices the loss of its majority late.
-const api::StatusReport* FollowedLeader(const std::vector<client::NodeReport>& members) {
-  for (const client::NodeReport& candidate : members) {
-    const std::optional<api::StatusReport>& report = candidate.report;
-    if (!report || report->replica.role != api::NodeRole::kLeader || !report->replica.quorum) {
-      continue;
-    }
-    const Members& table = report->members.table;
-    const auto follows = [&](const client::NodeReport& node) {
-      return node.report && node.report->replica.leader == candidate.node &&
-             node.report->era == report->era && IsVotingNode(table, *node.report);
-    };
-    const std::size_t voters = table.entries.empty() ? members.size() : table.CountVoters();
-    if (static_cast<std::size_t>(std::ranges::count_if(members, follows)) >= QuorumOf(voters)) {
-      return &*report;
-    }
-  }
-  return nullptr;
-}
-
 /// One round of status reports. Functions such as WhyNotDown return "" if their condition holds.
 class WaitRound {
  public:
   explicit WaitRound(client::ClusterReports reports)
       : members_(std::move(reports.members)),
         nodes_(std::move(reports.non_members)),
-        leader_(FollowedLeader(members_)) {
+        summary_(Summarize(members_)),
+        leader_(summary_.roll.is_leader_confirmed ? client::FindReport(members_, summary_.leader)
+                                                  : nullptr) {
     nodes_.insert(nodes_.begin(), members_.begin(), members_.end());
   }
   WaitRound(const WaitRound&) = delete;
@@ -86,8 +58,7 @@ class WaitRound {
       }
     }
     if (conditions.NeedsLeader() && leader_ == nullptr) {
-      const Summary summary = Summarize(members_);
-      reasons.push_back(summary.quorum ? "no majority follows one leader" : summary.words);
+      reasons.push_back(summary_.quorum ? "no majority follows one leader" : summary_.words);
     } else if (leader_ != nullptr) {
       CheckLeaderConditions(conditions, target_slot, &reasons);
     }
@@ -129,7 +100,7 @@ class WaitRound {
  private:
   /// Returns kFull if full disks leave too few voters for an election. Bootstrap needs all voters.
   [[nodiscard]] Status CheckDiskSpace() const {
-    const client::MembershipView membership = client::BuildMembershipView(members_);
+    const client::MembershipView& membership = summary_.roll;
     const std::size_t voters = membership.table.CountVoters();
     std::size_t full = 0;
     std::string reason;
@@ -211,7 +182,7 @@ class WaitRound {
   /// Requires: the node has answered.
   [[nodiscard]] std::string WhyNotVoting(NodeId id) const {
     const api::StatusReport& node = *client::FindReport(nodes_, id);
-    if (!IsVotingNode(leader_->members.table, node)) {
+    if (!client::IsVotingNode(leader_->members.table, node)) {
       return NodeMessage(id, "does not vote");
     }
     return node.replica.leader == leader_->replica.node
@@ -236,7 +207,8 @@ class WaitRound {
 
   const std::vector<client::NodeReport> members_;
   std::vector<client::NodeReport> nodes_;  // includes non-members
-  const api::StatusReport* const leader_;
+  const Summary summary_;
+  const api::StatusReport* const leader_;  // Null unless a majority confirms it.
 };
 
 WaitOutcome PollConditions(client::Client* client, const WaitConditions& conditions, Micros timeout,

@@ -29,28 +29,6 @@ bool HasRefused(const std::vector<client::NodeReport>& reports, NodeId node) {
   return found != reports.end() && found->refused != Code::kOk;
 }
 
-/// The leader's own report counts more than what a follower still believes.
-NodeId LeaderOf(const std::vector<client::NodeReport>& reports) {
-  const ReplicaStatus* best = nullptr;
-  for (const client::NodeReport& report : reports) {
-    if (!report.report) {
-      continue;
-    }
-    const ReplicaStatus& status = report.report->replica;
-    if (!status.quorum || status.leader == 0) {
-      continue;
-    }
-    const ReplicaStatus* leader = Find(reports, status.leader);
-    if (leader != nullptr && (leader->role != api::NodeRole::kLeader || !leader->quorum)) {
-      continue;
-    }
-    if (best == nullptr || best->ballot < status.ballot) {
-      best = &status;
-    }
-  }
-  return best == nullptr ? 0 : best->leader;
-}
-
 /// Which voters answer, and which do not.
 struct Attendance {
   Attendance(const std::vector<client::NodeReport>& reports, const Members& table)
@@ -393,7 +371,7 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
 Summary Summarize(const std::vector<client::NodeReport>& reports) {
   Summary summary;
   summary.roll = client::BuildMembershipView(reports);
-  summary.leader = LeaderOf(reports);
+  summary.leader = summary.roll.leader;
   summary.quorum = summary.leader != 0;
   summary.words = Sentence(reports, summary.roll.table, summary.leader);
   const auto refused = std::ranges::find_if(

@@ -87,6 +87,16 @@ TEST(SummaryTest, KnowsALeaderThatOnlyItsFollowersCanReach) {
   EXPECT_TRUE(summary.quorum);
 }
 
+TEST(SummaryTest, OnlyTheLeaderAndAMajorityTogetherConfirmIt) {
+  const client::NodeReport leader = Report(1, api::NodeRole::kLeader, 9, 1, true);
+  const auto follower = [](NodeId node) {
+    return Report(node, api::NodeRole::kFollower, 9, 1, true);
+  };
+  EXPECT_TRUE(Summarize({leader, follower(2), Silent(3)}).roll.is_leader_confirmed);
+  EXPECT_FALSE(Summarize({leader, Silent(2), Silent(3)}).roll.is_leader_confirmed);
+  EXPECT_FALSE(Summarize({Silent(1), follower(2), follower(3)}).roll.is_leader_confirmed);
+}
+
 TEST(SummaryTest, TheHighestBallotLeads) {
   client::NodeReport newer = Report(2, api::NodeRole::kLeader, 9, 2, true);
   newer.report->replica.ballot.round = 4;
