@@ -41,10 +41,15 @@ int RunStatus(const Invocation& command) {
   return FinishOutput(command.streams, summary.problem.code());
 }
 
-int RunChain(const Invocation& command, NodeId node, std::optional<Slot> from,
-             std::optional<Slot> to) {
+struct ChainArgs {
+  std::optional<Slot> from;
+  std::optional<Slot> to;
+};
+
+int RunChain(const Invocation& command, const ChainArgs& args) {
   const Status status = client::ReadChain(
-      *command.client, node, from, to, [&command](const Block& block, Slot decided) {
+      *command.client, command.node, args.from, args.to,
+      [&command](const Block& block, Slot decided) {
         if (command.json) {
           *command.streams.out << text::Dump(BlockJson(block, command.client->cluster())) << "\n";
         } else {
@@ -92,35 +97,30 @@ int ReportFaultResult(const Invocation& command, const std::string& name,
 void AddStatusAndChain(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddCommand(app, context, "status",
              "Show the nodes; exit code 4 if none is ready, 6 if they disagree or lost files",
-             std::make_shared<CommandArgs>(),
-             [](const Invocation& command, const CommandArgs&) { return RunStatus(command); });
+             RunStatus);
 
-  auto range = std::make_shared<CommandArgs>();
+  auto range = std::make_shared<ChainArgs>();
   CLI::App* chain =
-      AddCommand(app, context, "chain", "Print the blocks that a node has", range,
-                 [](const Invocation& command, const CommandArgs& parsed) {
-                   return RunChain(command, parsed.node, parsed.from_slot, parsed.to_slot);
-                 });
-  AddNode(chain, "--node", &range->node, "the node to read from (default: any that answers)");
+      AddCommand(app, context, "chain", "Print the blocks that a node has", range, RunChain);
+  AddNode(chain, "--node", &context->node, "the node to read from (default: any that answers)");
   chain
       ->add_option_function<Slot>(
-          "--from", [range](const Slot& slot) { range->from_slot = slot; },
+          "--from", [range](const Slot& slot) { range->from = slot; },
           "the first slot (default: the oldest)")
       ->type_name("SLOT");
   chain
       ->add_option_function<Slot>(
-          "--to", [range](const Slot& slot) { range->to_slot = slot; },
+          "--to", [range](const Slot& slot) { range->to = slot; },
           "the last slot (default: the newest)")
       ->type_name("SLOT");
 }
 
 void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, const std::string& name,
                   api::FaultCall::Kind kind, const char* description) {
-  // The ends of the link are not the preferred node, so CommandArgs::node stays 0.
+  // The ends of the link are not the preferred node, so Context::node stays 0.
   auto ends = std::make_shared<std::vector<NodeId>>();
-  CLI::App* subcommand = AddCommand(
-      fault, context, name, description, std::make_shared<CommandArgs>(),
-      [name, kind, ends](const Invocation& command, const CommandArgs&) {
+  CLI::App* subcommand =
+      AddCommand(fault, context, name, description, [name, kind, ends](const Invocation& command) {
         return ReportFaultResult(
             command, name,
             ends->size() == 2
@@ -141,20 +141,18 @@ void AddLinkFault(CLI::App* fault, const std::shared_ptr<Context>& context, cons
 
 void AddNodeFault(CLI::App* fault, const std::shared_ptr<Context>& context,
                   const FaultCommand& stop) {
-  auto args = std::make_shared<CommandArgs>();
   auto fault_args = std::make_shared<std::vector<std::string>>();
   std::string summary = stop.description;
   summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
-  CLI::App* subcommand =
-      AddCommand(fault, context, stop.name, summary, args,
-                 [&stop, fault_args](const Invocation& command, const CommandArgs& parsed) {
-                   const Result<api::FaultCall> call = ParseFaultCommand(stop, *fault_args);
-                   return ReportFaultResult(
-                       command, stop.name,
-                       call.ok() ? client::SendAdminCall(*command.client, parsed.node, call.value())
-                                 : call.status());
-                 });
-  AddNode(subcommand, "N", &args->node, "the node")->required();
+  CLI::App* subcommand = AddCommand(
+      fault, context, stop.name, summary, [&stop, fault_args](const Invocation& command) {
+        const Result<api::FaultCall> call = ParseFaultCommand(stop, *fault_args);
+        return ReportFaultResult(
+            command, stop.name,
+            call.ok() ? client::SendAdminCall(*command.client, command.node, call.value())
+                      : call.status());
+      });
+  AddNode(subcommand, "N", &context->node, "the node")->required();
   if (*stop.arguments != '\0') {
     const char* description =
         stop.has_ms ? "milliseconds, or a duration such as 2s" : "one of the words below";
@@ -176,22 +174,20 @@ void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto side = std::make_shared<std::vector<NodeId>>();
   CLI::App* partition = AddCommand(
       fault, context, "partition", "Cut these nodes off from all others",
-      std::make_shared<CommandArgs>(), [side](const Invocation& command, const CommandArgs&) {
+      [side](const Invocation& command) {
         return ReportFaultResult(command, "partition", client::Partition(*command.client, *side));
       });
   AddNodes(partition, "N", side.get(), "the nodes on one side")->required();
   AddCommand(fault, context, "heal", "End all injected faults; dead nodes stay down",
-             std::make_shared<CommandArgs>(), [](const Invocation& command, const CommandArgs&) {
+             [](const Invocation& command) {
                return ReportFaultResult(command, "heal", client::Heal(*command.client));
              });
-  auto args = std::make_shared<CommandArgs>();
-  CLI::App* process =
-      AddCommand(fault, context, "failProcess", "Kill the process of a node", args,
-                 [](const Invocation& command, const CommandArgs& parsed) {
-                   return ReportFaultResult(command, "failProcess",
-                                            client::FailProcess(*command.client, parsed.node));
-                 });
-  AddNode(process, "N", &args->node, "the node")->required();
+  CLI::App* process = AddCommand(
+      fault, context, "failProcess", "Kill the process of a node", [](const Invocation& command) {
+        return ReportFaultResult(command, "failProcess",
+                                 client::FailProcess(*command.client, command.node));
+      });
+  AddNode(process, "N", &context->node, "the node")->required();
   for (const FaultCommand& stop : AllFaultCommands()) {
     AddNodeFault(fault, context, stop);
   }

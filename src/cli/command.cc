@@ -21,11 +21,12 @@ void PrintClusterFileHint(const Context& context, const client::Client& client) 
   }
 }
 
-/// Runs a command with the console's client. `node` is asked first for this command only.
-int RunInConsole(const Context& context, const std::string& name, NodeId node,
+/// Runs a command with the console's client. The named node is asked first only this time.
+int RunInConsole(const Context& context, const std::string& name,
                  const std::function<int(const Invocation&)>& run) {
   const GlobalOptions& global = *context.global;
-  const Invocation command{context.streams.console_client, context.streams, global.json};
+  const NodeId node = context.node;
+  const Invocation command{context.streams.console_client, context.streams, global.json, node};
   if (!global.config.empty() || !global.key.empty() || global.timeout) {
     return Reject(command, name,
                   Status::Usage("pass --config, --key and --timeout when you start the console"));
@@ -67,28 +68,25 @@ Micros WaitTimeout(const GlobalOptions& global, const client::Client& client) {
 
 CLI::App* AddCommand(CLI::App* app, const std::shared_ptr<Context>& context,
                      const std::string& name, const std::string& description,
-                     const std::shared_ptr<CommandArgs>& args,
-                     const std::function<int(const Invocation&, const CommandArgs&)>& run) {
+                     const std::function<int(const Invocation&)>& run) {
   CLI::App* command = app->add_subcommand(name, description);
   AddGlobalOptions(command, context->global);
-  command->callback([command, context, name, args, run] {
+  command->callback([command, context, name, run] {
     if (!command->get_subcommands().empty()) {
       return;  // A subcommand runs instead.
     }
     if (context->streams.console_client != nullptr) {
-      *context->exit_code =
-          RunInConsole(*context, name, args->node,
-                       [&](const Invocation& invocation) { return run(invocation, *args); });
+      *context->exit_code = RunInConsole(*context, name, run);
       return;
     }
-    const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, args->node);
+    const Result<std::unique_ptr<client::Client>> client = OpenClient(*context, context->node);
     if (!client.ok()) {
       *context->exit_code =
           ReportError(context->streams, context->global->json, name, client.status());
       return;
     }
     *context->exit_code =
-        run({client.value().get(), context->streams, context->global->json}, *args);
+        run({client.value().get(), context->streams, context->global->json, context->node});
     if (name != "lock") {  // Its exit code is that of the user's command.
       PrintClusterFileHint(*context, *client.value());
     }
@@ -125,26 +123,11 @@ CLI::Validator LeaseSeconds() {
   return {check, ""};
 }
 
-CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args) {
-  CLI::Option* after = command
-                           ->add_option("--after", args->after,
-                                        "a head or proof that you have verified; the proof must "
-                                        "continue its history and keys")
-                           ->type_name("FILE");
-  command
-      ->add_option("--accept-unlinked", args->unlinked,
-                   "accept that dropped hashes leave no path from the head of this size")
-      ->needs(after)
-      ->type_name("SIZE")
-      ->allow_extra_args(false);
-  return after;
-}
-
-CLI::Option* AddRevisionOption(CLI::App* command, const std::shared_ptr<CommandArgs>& args,
+CLI::Option* AddRevisionOption(CLI::App* command, std::optional<Revision>* revision,
                                const char* name, const char* description) {
   return command
       ->add_option_function<Revision>(
-          name, [args](const Revision& revision) { args->at = revision; }, description)
+          name, [revision](const Revision& typed) { *revision = typed; }, description)
       ->type_name("REVISION");
 }
 
@@ -157,7 +140,7 @@ CLI::Option* AddBytes(CLI::App* command, const char* name, std::string* bytes,
   return command->add_option(name, store, description)->required()->type_name("");
 }
 
-void AddRange(CLI::App* command, const std::shared_ptr<CommandArgs>& args) {
+void AddRange(CLI::App* command, KeyRangeArgs* args) {
   CLI::Option* prefix = command->add_flag("--prefix", args->prefix, "all keys that begin with KEY");
   CLI::Option* end =
       command->add_option("--to", args->end, "all keys from KEY up to, but not including, END");

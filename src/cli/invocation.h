@@ -15,6 +15,7 @@ struct Invocation {
   client::Client* client;
   Streams streams;
   bool json;
+  NodeId node = 0;  ///< The node that the user has named, and that `client` asks first; 0: none.
 };
 
 /// Reads standard input to its end; `description` names it in errors. Fails if the input can't be

@@ -299,9 +299,7 @@ void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams st
       ->add_option("FILE", args->file, "the key file")
       ->required();
   AddCommand(app, std::make_shared<Context>(Context{global, exit_code, streams}), "reload",
-             "Make all nodes reload the keys and clients from their cluster files",
-             std::make_shared<CommandArgs>(),
-             [](const Invocation& command, const CommandArgs&) { return ReloadKeys(command); });
+             "Make all nodes reload the keys and clients from their cluster files", ReloadKeys);
 }
 
 }  // namespace cairn::cli

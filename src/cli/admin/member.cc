@@ -305,11 +305,10 @@ int RunMemberChange(const Invocation& command, const MemberSubcommand& change,
 void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
                      const MemberSubcommand& change) {
   auto args = std::make_shared<MemberArgs>();
-  CLI::App* app =
-      AddCommand(member, context, change.name, change.description, std::make_shared<CommandArgs>(),
-                 [&change, args](const Invocation& command, const CommandArgs&) {
-                   return RunMemberChange(command, change, *args);
-                 });
+  CLI::App* app = AddCommand(member, context, change.name, change.description,
+                             [&change, args](const Invocation& command) {
+                               return RunMemberChange(command, change, *args);
+                             });
   app->add_option("N", args->node, "the node's id, 1 to 9")->required()->type_name("");
   if (change.kind == MemberKind::kAdd) {
     app->add_flag("--learner", args->learner,
@@ -335,21 +334,17 @@ void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto as_file = std::make_shared<bool>(false);
   AddCommand(
       member, context, "list", "Show the members, and how many failures the cluster tolerates",
-      std::make_shared<CommandArgs>(),
-      [as_file](const Invocation& command, const CommandArgs&) {
+      [as_file](const Invocation& command) {
         return ReportAdminOutcome(command, "member list", ListMembers(command.client, *as_file));
       })
       ->add_flag("--toml", *as_file, "print a cluster file with these members and the cluster key");
   for (const MemberSubcommand& change : kMemberSubcommands) {
     AddMemberChange(member, context, change);
   }
-  // N is stored in `other`, because `node` would make the client contact that node first.
-  auto args = std::make_shared<CommandArgs>();
-  CLI::App* lead = AddCommand(member, context, "lead", "Transfer the leadership to node N", args,
-                              [](const Invocation& command, const CommandArgs& parsed) {
-                                return RunLead(command, parsed.target_node);
-                              });
-  AddNode(lead, "N", &args->target_node, "the new leader")->required();
+  auto node = std::make_shared<NodeId>();
+  CLI::App* lead =
+      AddCommand(member, context, "lead", "Transfer the leadership to node N", node, RunLead);
+  AddNode(lead, "N", node.get(), "the new leader")->required();
 }
 
 }  // namespace cairn::cli

@@ -206,10 +206,8 @@ int RunPrune(const Invocation& command, const RetentionArgs& args) {
 
 void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto args = std::make_shared<RetentionArgs>();
-  CLI::App* retain = AddCommand(
-      app, context, "retain", "Show or set which blocks the cluster keeps",
-      std::make_shared<CommandArgs>(),
-      [args](const Invocation& command, const CommandArgs&) { return RunRetain(command, *args); });
+  CLI::App* retain = AddCommand(app, context, "retain",
+                                "Show or set which blocks the cluster keeps", args, RunRetain);
   retain
       ->add_option("POLICY", args->policy,
                    "`all` keeps everything, `compacted` deletes what clients have compacted, and a "
@@ -221,10 +219,9 @@ void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context
   retain->add_flag("--yes", args->yes, "do not ask before a period deletes existing blocks")
       ->needs("POLICY");
 
-  CLI::App* prune = AddCommand(
-      app, context, "prune", "Delete all blocks up to now, and keep the present keys; for admins",
-      std::make_shared<CommandArgs>(),
-      [args](const Invocation& command, const CommandArgs&) { return RunPrune(command, *args); });
+  CLI::App* prune = AddCommand(app, context, "prune",
+                               "Delete all blocks up to now, and keep the present keys; for admins",
+                               args, RunPrune);
   prune->add_flag("--yes", args->yes, "do not ask for the name of the cluster");
   prune->add_flag("--no-wait", args->no_wait,
                   "return once the cluster has agreed, before the nodes have deleted their blocks");

@@ -115,10 +115,8 @@ void AddUpgrade(CLI::App* parent, const std::shared_ptr<Context>& context) {
   auto options = std::make_shared<UpgradeOptions>();
   CLI::App* app = AddCommand(
       parent, context, "upgrade",
-      "Raise the cluster version once all nodes run the new release; this can't be undone",
-      std::make_shared<CommandArgs>(), [options](const Invocation& command, const CommandArgs&) {
-        return RunUpgrade(command, *options);
-      });
+      "Raise the cluster version once all nodes run the new release; this can't be undone", options,
+      RunUpgrade);
   app->add_option("--to", options->to, "stop at this cluster version (default: the newest)")
       ->check(CLI::Range(kSecondVersion, kNewestVersion).description(""))
       ->type_name("N");

@@ -56,12 +56,11 @@ int RunWait(const Invocation& command, const WaitConditions& conditions, Micros 
 
 void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context) {
   const auto conditions = std::make_shared<WaitConditions>();
-  CLI::App* app = AddCommand(
-      parent, context, "wait", "Wait until the cluster is in a given state",
-      std::make_shared<CommandArgs>(),
-      [conditions, global = context->global](const Invocation& command, const CommandArgs&) {
-        return RunWait(command, *conditions, WaitTimeout(*global, *command.client));
-      });
+  CLI::App* app =
+      AddCommand(parent, context, "wait", "Wait until the cluster is in a given state",
+                 [conditions, global = context->global](const Invocation& command) {
+                   return RunWait(command, *conditions, WaitTimeout(*global, *command.client));
+                 });
   app->get_option("--timeout")
       ->description("how long to wait (default: $CAIRN_TIMEOUT, else 30 seconds)");
   app->add_flag("--leader", conditions->leader, "a majority follows one leader; prints its id");

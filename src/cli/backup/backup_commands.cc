@@ -60,14 +60,20 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   out << "\n";
 }
 
-int RunBackup(const Invocation& command, const CommandArgs& args) {
+struct BackupArgs {
+  std::string file;
+  std::string after;
+  TrustArgs trust;
+};
+
+int RunBackup(const Invocation& command, const BackupArgs& args) {
   if (args.file.empty()) {
     return Reject(
         command, "backup",
         Status::Usage("write `cairn backup FILE`, or `cairn backup -` for standard output"));
   }
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  return trusted.ok() ? MakeBackup(command, {args.file, args.old, trusted.value()})
+  return trusted.ok() ? MakeBackup(command, {args.file, args.after, trusted.value()})
                       : Reject(command, "backup", trusted.status());
 }
 
@@ -92,15 +98,16 @@ void AddUnsignedFlag(CLI::App* app, bool* is_unsigned) {
 }
 
 void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<BackupArgs>();
   CLI::App* backup = AddCommand(app, context, "backup", "Back up the running cluster into a file",
                                 args, RunBackup);
   backup->add_option("FILE", args->file, "the file to write, or - for standard output")
       ->type_name("");
   backup
-      ->add_option("--after", args->old, "write only the blocks that follow this backup or archive")
+      ->add_option("--after", args->after,
+                   "write only the blocks that follow this backup or archive")
       ->type_name("FILE");
-  AddNode(backup, "--node", &args->node, "ask this node first (default: a follower)");
+  AddNode(backup, "--node", &context->node, "ask this node first (default: a follower)");
   AddTrustOptions(backup, &args->trust);
 
   auto verify_args = std::make_shared<VerifyBackupArgs>();
@@ -121,21 +128,21 @@ void AddBackupCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
     *context->exit_code = RunVerifyBackup(*context, "backup verify", *verify_args);
   });
 
-  auto export_args = std::make_shared<CommandArgs>();
+  auto export_args = std::make_shared<ExportArgs>();
   CLI::App* export_app =
       AddCommand(app, context, "export", "Print all keys or a range at one revision, as JSON lines",
                  export_args, RunExport);
   AddBytes(export_app, "KEY", &export_args->key,
            "the key to export, or the start of a range (default: all keys)")
       ->required(false);
-  AddRange(export_app, export_args);
+  AddRange(export_app, export_args.get());
   for (const char* range : {"--prefix", "--to", "--from-key"}) {
     export_app->get_option(range)->needs("KEY");
   }
   export_app->add_option("--at", export_args->at, "export this revision (default: the newest)")
       ->check(CLI::Range(Revision{1}, Revision{1} << 56).description(""))
       ->type_name("REVISION");
-  AddNode(export_app, "--node", &export_args->node, "ask this node first");
+  AddNode(export_app, "--node", &context->node, "ask this node first");
 }
 
 }  // namespace cairn::cli

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/command.h"
+#include "cli/proofs/proof_file.h"
 
 namespace cairn::cli {
 

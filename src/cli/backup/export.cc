@@ -118,7 +118,7 @@ class ExportWriter {
 
 }  // namespace
 
-int RunExport(const Invocation& command, const CommandArgs& args) {
+int RunExport(const Invocation& command, const ExportArgs& args) {
   const std::optional<Revision>& at = args.at;
   const bool all_keys = args.key.empty();
   ops::Scan scan(

@@ -11,6 +11,7 @@
 #include "base/text/input_error.h"
 #include "cli/data/batch.h"
 #include "cli/data/key_handlers.h"
+#include "cli/data/transaction_handlers.h"
 #include "cli/proofs/proof_commands.h"
 #include "cli/render/safe_output.h"
 
@@ -20,23 +21,60 @@ namespace {
 constexpr char kDashesFooter[] =
     "Write -- before a KEY or VALUE that begins with a dash: cairn put -- -key -value";
 
-Status CheckNoTrustOptions(const CommandArgs& args) {
+struct GetArgs : ProvenReadArgs {
+  api::RangeCall range;  // Only the limit, and what to leave out.
+  bool descending = false;
+  bool stale = false;
+};
+
+struct HistoryArgs : ProvenReadArgs {
+  std::uint64_t limit = 0;
+};
+
+struct PutArgs {
+  std::string key;
+  std::string value;
+  Condition condition;
+  bool previous = false;
+  std::string lease;
+  std::uint32_t ttl = 0;  // Seconds; 0 means no new lease.
+  PutReceiptArgs receipt;
+};
+
+struct DelArgs : KeyRangeArgs {
+  Condition condition;
+  bool previous = false;
+  bool all = false;  // Confirms that all keys may be deleted.
+};
+
+struct CasArgs {
+  std::string key;
+  std::string expected;
+  std::string value;
+};
+
+struct WatchArgs : KeyRangeArgs {
+  std::optional<Revision> from;
+  bool previous = false;
+};
+
+Status CheckNoTrustOptions(const ProvenReadArgs& args) {
   return args.trust.recoveries.empty() && args.trust.cluster_key.empty()
              ? Status::Ok()
              : Status::Usage("--cluster-key and --accept-recovery check a proof: add --proof FILE");
 }
 
-int HandleHistory(const Invocation& command, const CommandArgs& args) {
+int HandleHistory(const Invocation& command, const HistoryArgs& args) {
   if (!args.file.empty()) {
     return GetWithProof(command, args, /*is_history=*/true);
   }
   const Status status = CheckNoTrustOptions(args);
-  return status.ok() ? RunHistory(command, args.key, args.range.limit)
+  return status.ok() ? RunHistory(command, args.key, args.limit)
                      : Reject(command, "history", status);
 }
 
-int HandleGet(const Invocation& command, const CommandArgs& args) {
-  const NodeId node = args.stale ? args.node : 0;
+int HandleGet(const Invocation& command, const GetArgs& args) {
+  const NodeId node = args.stale ? command.node : 0;
   const api::RangeCall& wanted = args.range;
   if (!args.is_range() &&
       (wanted.limit != 0 || wanted.keys_only || wanted.count_only || args.descending)) {
@@ -73,7 +111,7 @@ int HandleGet(const Invocation& command, const CommandArgs& args) {
   return RunRange(command, range, node, args.descending);
 }
 
-int PutWithoutReceipt(const Invocation& command, const CommandArgs& args) {
+int PutWithoutReceipt(const Invocation& command, const PutArgs& args) {
   if (!args.condition.any() && !args.previous && args.lease.empty() && args.ttl == 0) {
     return RunPut(command, args.key, args.value);
   }
@@ -94,12 +132,12 @@ int PutWithoutReceipt(const Invocation& command, const CommandArgs& args) {
                                        args.previous, args.ttl);
 }
 
-int HandlePut(const Invocation& command, const CommandArgs& args) {
-  return args.receipt_file.empty() ? PutWithoutReceipt(command, args)
-                                   : PutWithReceipt(command, args, PutWithoutReceipt);
+int HandlePut(const Invocation& command, const PutArgs& args) {
+  const auto put = [&] { return PutWithoutReceipt(command, args); };
+  return args.receipt.file.empty() ? put() : PutWithReceipt(command, args.key, args.receipt, put);
 }
 
-int HandleDel(const Invocation& command, const CommandArgs& args) {
+int HandleDel(const Invocation& command, const DelArgs& args) {
   const api::KeySpan keys{args.key,
                           args.is_range() ? std::optional(args.range_end()) : std::nullopt};
   if (const Status confirmed = json::CheckDeleteAll(keys, args.all, "--all"); !confirmed.ok()) {
@@ -118,7 +156,7 @@ int HandleDel(const Invocation& command, const CommandArgs& args) {
 }
 
 /// Adds the options that select a range and control how it is printed.
-void AddRangeReadOptions(CLI::App* get, const std::shared_ptr<CommandArgs>& args) {
+void AddRangeReadOptions(CLI::App* get, GetArgs* args) {
   AddRange(get, args);
   get->add_option("--limit", args->range.limit, "print at most N keys of a range")->type_name("N");
   CLI::Option* keys =
@@ -131,18 +169,15 @@ void AddRangeReadOptions(CLI::App* get, const std::shared_ptr<CommandArgs>& args
 }
 
 /// Adds --if-revision and --prev, which put and del share.
-void AddConditions(CLI::App* command, const std::shared_ptr<CommandArgs>& args) {
-  command
-      ->add_option_function<Revision>(
-          "--if-revision",
-          [args](const Revision& revision) { args->condition.revision = revision; },
-          "only if KEY was last written at this revision; else exit code 3")
+void AddConditions(CLI::App* command, Condition* condition, bool* previous) {
+  AddRevisionOption(command, &condition->revision, "--if-revision",
+                    "only if KEY was last written at this revision; else exit code 3")
       ->type_name("N");
-  command->add_flag("--prev", args->previous, "print what was replaced or deleted");
+  command->add_flag("--prev", *previous, "print what was replaced or deleted");
 }
 
 void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto put_args = std::make_shared<CommandArgs>();
+  auto put_args = std::make_shared<PutArgs>();
   CLI::App* put = AddCommand(app, context, "put", "Write VALUE under KEY", put_args, HandlePut);
   AddBytes(put, "KEY", &put_args->key, "1 to 4096 bytes");
   AllowEmpty(
@@ -153,7 +188,7 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
                  "--if-value", [put_args](const std::string& v) { put_args->condition.value = v; },
                  "only if KEY has this value; else exit code 3"))
       ->type_name("OLD");
-  AddConditions(put, put_args);
+  AddConditions(put, &put_args->condition, &put_args->previous);
   CLI::Option* lease =
       put->add_option("--lease", put_args->lease, "delete KEY when this lease ends")
           ->type_name("ID");
@@ -161,45 +196,44 @@ void AddWrites(CLI::App* app, const std::shared_ptr<Context>& context) {
       ->check(LeaseSeconds())
       ->excludes(lease)
       ->type_name("TIME");
-  put->add_option("--receipt", put_args->receipt_file,
+  put->add_option("--receipt", put_args->receipt.file,
                   "save a proof of the write, which can be verified without the cluster")
       ->type_name("FILE");
-  put->add_flag("--no-outcome", put_args->no_outcome,
+  put->add_flag("--no-outcome", put_args->receipt.no_outcome,
                 "the receipt proves only that the put was decided, not what it did")
       ->needs("--receipt");
-  AddTrustOptions(put, &put_args->trust);
-  AddAuditOptions(put, &put_args->trust)->needs("--receipt");
-  AddNode(put, "--node", &put_args->node, "ask this node first");
+  AddTrustOptions(put, &put_args->receipt.trust);
+  AddAuditOptions(put, &put_args->receipt.trust)->needs("--receipt");
+  AddNode(put, "--node", &context->node, "ask this node first");
   put->alias("set")->footer(kDashesFooter);
 
-  auto del_args = std::make_shared<CommandArgs>();
+  auto del_args = std::make_shared<DelArgs>();
   CLI::App* del =
       AddCommand(app, context, "del", "Delete KEY, or a range of keys", del_args, HandleDel);
   AllowEmpty(
       AddBytes(del, "KEY", &del_args->key, "the key to delete; exit code 3 if there is none"));
-  AddRange(del, del_args);
+  AddRange(del, del_args.get());
   del->add_flag("--all", del_args->all,
                 "allow an empty KEY: del \"\" --prefix --all deletes every key");
-  AddConditions(del, del_args);
-  AddNode(del, "--node", &del_args->node, "ask this node first");
+  AddConditions(del, &del_args->condition, &del_args->previous);
+  AddNode(del, "--node", &context->node, "ask this node first");
   del->alias("delete")->footer(kDashesFooter);
 }
 
 void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<CasArgs>();
   CLI::App* cas = AddCommand(app, context, "cas",
                              "Write NEW under KEY if it has the value OLD; else exit code 3", args,
-                             [](const Invocation& command, const CommandArgs& parsed) {
-                               return RunCas(command, parsed.key, parsed.old, parsed.value);
+                             [](const Invocation& command, const CasArgs& parsed) {
+                               return RunCas(command, parsed.key, parsed.expected, parsed.value);
                              });
   AddBytes(cas, "KEY", &args->key, "the key to write");
-  AllowEmpty(AddBytes(cas, "OLD", &args->old, "the value that KEY must have"));
+  AllowEmpty(AddBytes(cas, "OLD", &args->expected, "the value that KEY must have"));
   AllowEmpty(AddBytes(cas, "NEW", &args->value, "the value to write"));
   cas->footer(kDashesFooter);
 
   CLI::App* txn = AddCommand(
-      app, context, "txn", "Run the transaction on standard input", std::make_shared<CommandArgs>(),
-      [](const Invocation& command, const CommandArgs&) {
+      app, context, "txn", "Run the transaction on standard input", [](const Invocation& command) {
         const Result<std::string> text = ReadInput(command, "the transaction");
         return text.ok() ? RunTxn(command, text.value()) : Reject(command, "txn", text.status());
       });
@@ -210,15 +244,15 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
       "A comparison tests value, version, created, revision or lease with =, !=, < or >. The input "
       "may also be JSON. The exit code is 3 if a comparison does not hold.");
 
-  const auto batch_args = std::make_shared<CommandArgs>();
+  const auto values = std::make_shared<std::string>();
   CLI::App* batch = AddCommand(
-      app, context, "batch", "Execute the lines of standard input, many at once", batch_args,
-      [](const Invocation& command, const CommandArgs& parsed) {
-        return RunBatch(command.client, command.streams, command.json, parsed.value,
+      app, context, "batch", "Execute the lines of standard input, many at once",
+      [values](const Invocation& command) {
+        return RunBatch(command.client, command.streams, command.json, *values,
                         command.streams.err == &std::cerr && ::isatty(STDERR_FILENO) == 1);
       });
   batch
-      ->add_option("--values", batch_args->value,
+      ->add_option("--values", *values,
                    "the form of JSON entries; with etcd, the keys are base64 too")
       ->check(CLI::IsMember({"text", "base64", "etcd"}));
   batch->footer(
@@ -231,16 +265,14 @@ void AddTransactions(CLI::App* app, const std::shared_ptr<Context>& context) {
 }
 
 void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<GetArgs>();
   CLI::App* get = AddCommand(app, context, "get", "Print the value of KEY, or a range of keys",
-                             args, [](const Invocation& command, const CommandArgs& parsed) {
-                               return HandleGet(command, parsed);
-                             });
+                             args, HandleGet);
   AllowEmpty(AddBytes(get, "KEY", &args->key, "the key to read; exit code 3 if there is none"));
   get->add_flag("--raw", args->raw, "print only the bytes, without a newline");
-  AddRangeReadOptions(get, args);
-  AddRevisionOption(get, args, "--at", "read the store as it was at this revision");
-  CLI::Option* node = AddNode(get, "--node", &args->node, "ask this node first");
+  AddRangeReadOptions(get, args.get());
+  AddRevisionOption(get, &args->at, "--at", "read the store as it was at this revision");
+  CLI::Option* node = AddNode(get, "--node", &context->node, "ask this node first");
   get->add_flag("--stale", args->stale, "read the local copy of --node N, which may be out of date")
       ->needs(node);
   CLI::Option* proof =
@@ -258,12 +290,12 @@ void AddReads(CLI::App* app, const std::shared_ptr<Context>& context) {
 }
 
 void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<HistoryArgs>();
   CLI::App* history = AddCommand(app, context, "history", "Print the versions of KEY, newest first",
                                  args, HandleHistory);
   AllowEmpty(AddBytes(history, "KEY", &args->key, "the key; exit code 3 if it has no versions"));
-  history->add_option("--limit", args->range.limit, "print at most N versions")->type_name("N");
-  AddNode(history, "--node", &args->node, "ask this node first");
+  history->add_option("--limit", args->limit, "print at most N versions")->type_name("N");
+  AddNode(history, "--node", &context->node, "ask this node first");
   CLI::Option* proof =
       history
           ->add_option("--proof", args->file, "save a proof of all puts and deletes, oldest first")
@@ -275,7 +307,7 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
                    "the proof's first revision (default: the oldest kept, or where --after ends)")
       ->needs(proof)
       ->type_name("REVISION");
-  AddRevisionOption(history, args, "--at", "the proof's last revision (default: the newest)")
+  AddRevisionOption(history, &args->at, "--at", "the proof's last revision (default: the newest)")
       ->needs(proof);
   history->add_flag("--hash-only", args->hash_only, "leave the values out of the proof")
       ->needs(proof);
@@ -283,29 +315,27 @@ void AddHistoryCommands(CLI::App* app, const std::shared_ptr<Context>& context) 
   AddAuditOptions(history, &args->trust)->needs(proof);
   history->footer(kDashesFooter);
 
-  auto compact_args = std::make_shared<CommandArgs>();
+  auto first = std::make_shared<std::optional<Revision>>();
   CLI::App* compact = AddCommand(
       app, context, "compact",
       "Discard the versions of keys from before REVISION; their blocks stay until they are pruned",
-      compact_args, [](const Invocation& command, const CommandArgs& parsed) {
-        return RunCompact(command, parsed.at.value_or(0));
-      });
-  AddRevisionOption(compact, compact_args, "REVISION", "the oldest revision that stays readable");
-  compact->get_option("REVISION")->required();
+      [first](const Invocation& command) { return RunCompact(command, first->value_or(0)); });
+  AddRevisionOption(compact, first.get(), "REVISION", "the oldest revision that stays readable")
+      ->required();
 
-  auto watch_args = std::make_shared<CommandArgs>();
+  auto watch_args = std::make_shared<WatchArgs>();
   CLI::App* watch =
       AddCommand(app, context, "watch", "Print each change of KEY as it comes, until Ctrl-C",
-                 watch_args, [](const Invocation& command, const CommandArgs& parsed) {
+                 watch_args, [](const Invocation& command, const WatchArgs& parsed) {
                    return RunWatch(command, {.from = parsed.key, .to = parsed.span_end()},
-                                   parsed.at, parsed.previous);
+                                   parsed.from, parsed.previous);
                  });
   AllowEmpty(AddBytes(watch, "KEY", &watch_args->key, "the key, or the beginning of the range"));
-  AddRange(watch, watch_args);
-  AddRevisionOption(watch, watch_args, "--from",
+  AddRange(watch, watch_args.get());
+  AddRevisionOption(watch, &watch_args->from, "--from",
                     "start at this revision (default: the next change)");
   watch->add_flag("--prev", watch_args->previous, "also print what was replaced or deleted");
-  AddNode(watch, "--node", &watch_args->node, "ask this node first");
+  AddNode(watch, "--node", &context->node, "ask this node first");
   watch->footer(kDashesFooter);
 }
 

@@ -116,11 +116,23 @@ Result<client::HeadStore::CheckedProof> WithoutOtherValues(
   return checked;
 }
 
-/// Proves the request at `args.what` (SLOT or SLOT:INDEX), or else a write of `args.key`.
-int RunReceipt(const Invocation& command, const CommandArgs& args,
+struct ReceiptArgs {
+  std::string target;  // SLOT, SLOT:INDEX or "refresh".
+  std::string file;
+  std::string key;
+  std::optional<Revision> at;
+  std::string archive;
+  bool hash_only = false;
+  bool no_outcome = false;
+  bool whole_request = false;
+  TrustArgs trust;
+};
+
+/// Proves the request at `args.target` (SLOT or SLOT:INDEX), or else a write of `args.key`.
+int RunReceipt(const Invocation& command, const ReceiptArgs& args,
                const chain::TrustAnchors& trusted) {
-  const Result<api::ReceiptCall> call = args.key.empty() ? ParseChainPosition(args.receipt_target)
-                                                         : api::ReceiptCall{.key = args.key};
+  const Result<api::ReceiptCall> call =
+      args.key.empty() ? ParseChainPosition(args.target) : api::ReceiptCall{.key = args.key};
   if (const Status usable =
           call.ok() && !args.file.empty() ? CheckProofPath(args.file) : call.status();
       !usable.ok()) {
@@ -145,11 +157,11 @@ int RunReceipt(const Invocation& command, const CommandArgs& args,
         checked.status().message() + ". With --archive, name SLOT:INDEX instead of --of and --at");
   }
   if (checked.ok() && checked->verified.block.request_count > 1 && args.key.empty() &&
-      args.receipt_target.find(':') == std::string::npos) {
+      args.target.find(':') == std::string::npos) {
     checked =
-        Status::Usage("the block at slot " + args.receipt_target + " has " +
+        Status::Usage("the block at slot " + args.target + " has " +
                       std::to_string(checked->verified.block.request_count) + " requests: write " +
-                      args.receipt_target + ":INDEX, counted from 0, or --of KEY");
+                      args.target + ":INDEX, counted from 0, or --of KEY");
   }
   if (checked.ok() && !args.key.empty() && !args.whole_request) {
     checked = WithoutOtherValues(args.key, std::move(checked).value());
@@ -158,7 +170,7 @@ int RunReceipt(const Invocation& command, const CommandArgs& args,
 }
 
 /// Replaces the file with a receipt for the same request under a newer head.
-int RefreshReceipt(const Invocation& command, const CommandArgs& args,
+int RefreshReceipt(const Invocation& command, const ReceiptArgs& args,
                    const chain::TrustAnchors& trusted) {
   const std::string& file = args.file;
   const Result<chain::Proof> proof = ReadProof(file);
@@ -282,24 +294,31 @@ int PrintClusterKey(const Invocation& command, KeyForm form) {
   return FinishOutput(command.streams, Code::kOk);
 }
 
-int HandleReceipt(const Invocation& command, const CommandArgs& args) {
+int HandleReceipt(const Invocation& command, const ReceiptArgs& args) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
   if (!trusted.ok()) {
     return Reject(command, "receipt", trusted.status());
   }
-  if (args.receipt_target == "refresh") {
+  if (args.target == "refresh") {
     return args.key.empty() && !args.file.empty()
                ? RefreshReceipt(command, args, trusted.value())
                : Reject(command, "receipt", Status::Usage("write `cairn receipt refresh FILE`"));
   }
-  if (args.receipt_target.empty() == args.key.empty()) {
+  if (args.target.empty() == args.key.empty()) {
     return Reject(command, "receipt", Status::Usage("write SLOT, SLOT:INDEX or --of KEY"));
   }
   return RunReceipt(command, args, trusted.value());
 }
 
+struct HeadArgs {
+  std::string file;
+  Slot at_least = 0;
+  std::optional<std::uint64_t> since_size;  // The size of an older head, in blocks.
+  TrustArgs trust;
+};
+
 /// Without --since, the head continues the user's saved head and replaces it.
-int HandleHead(const Invocation& command, const CommandArgs& args) {
+int HandleHead(const Invocation& command, const HeadArgs& args) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
   if (const Status usable =
           trusted.ok() && !args.file.empty() ? CheckProofPath(args.file) : trusted.status();
@@ -308,24 +327,23 @@ int HandleHead(const Invocation& command, const CommandArgs& args) {
   }
   client::ProofClient proofs(command.client, trusted.value());
   return WriteProof(command, "head",
-                    args.since_size ? proofs.GetHeadSince(args.from, *args.since_size)
-                                    : proofs.GetHead(args.from),
+                    args.since_size ? proofs.GetHeadSince(args.at_least, *args.since_size)
+                                    : proofs.GetHead(args.at_least),
                     args.file);
 }
 
 void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<ReceiptArgs>();
   CLI::App* receipt =
       AddCommand(app, context, "receipt",
                  "Print a proof of a request that anyone can verify offline", args, HandleReceipt);
-  receipt
-      ->add_option("WHAT", args->receipt_target, "SLOT, SLOT:INDEX, or `refresh` for a newer head")
+  receipt->add_option("WHAT", args->target, "SLOT, SLOT:INDEX, or `refresh` for a newer head")
       ->type_name("");
   receipt->add_option("FILE,-o,--out", args->file, "the file to create (default: standard output)")
       ->type_name("FILE");
   CLI::Option* of =
       receipt->add_option("--of", args->key, "prove the last write of KEY")->type_name("KEY");
-  CLI::Option* at = AddRevisionOption(receipt, args, "--at",
+  CLI::Option* at = AddRevisionOption(receipt, &args->at, "--at",
                                       "prove the last put or delete of KEY up to this revision")
                         ->needs(of);
   receipt->add_flag("--hash-only", args->hash_only, "leave the value out; its hash stays");
@@ -339,22 +357,23 @@ void AddReceipt(CLI::App* app, const std::shared_ptr<Context>& context) {
   receipt->add_option("--archive", args->archive, "take a pruned block from this archive")
       ->type_name("DIR")
       ->excludes(at);
-  AddNode(receipt, "--node", &args->node, "ask this node first");
+  AddNode(receipt, "--node", &context->node, "ask this node first");
   AddTrustOptions(receipt, &args->trust);
   AddAuditOptions(receipt, &args->trust);
 }
 
 void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto args = std::make_shared<CommandArgs>();
+  auto args = std::make_shared<HeadArgs>();
   CLI::App* head = AddCommand(app, context, "head", "Print a signed head of the cluster's history",
                               args, HandleHead);
   head->add_option("-o,--out", args->file, "the file to create (default: standard output)")
       ->type_name("FILE");
-  head->add_option("--at-least", args->from, "the head must cover this slot")->type_name("SLOT");
+  head->add_option("--at-least", args->at_least, "the head must cover this slot")
+      ->type_name("SLOT");
   head->add_option("--since", args->since_size,
                    "add a proof that it continues a history of this size, for `cairn head check`")
       ->type_name("SIZE");
-  AddNode(head, "--node", &args->node, "ask this node first");
+  AddNode(head, "--node", &context->node, "ask this node first");
   AddTrustOptions(head, &args->trust);
   AddAuditOptions(head, &args->trust);
   AddSavedHeadCommands(head, context->exit_code, context->streams);
@@ -363,10 +382,7 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
 void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
   auto form = std::make_shared<KeyForm>(KeyForm::kKey);
   CLI::App* key = AddCommand(app, context, "key", "Print the cluster key, which verifies proofs",
-                             std::make_shared<CommandArgs>(),
-                             [form](const Invocation& command, const CommandArgs&) {
-                               return PrintClusterKey(command, *form);
-                             });
+                             form, PrintClusterKey);
   CLI::Option* signers = key->add_flag_callback(
       "--vkeys", [form] { *form = KeyForm::kSigners; }, "print the keys of the members");
   key->add_flag_callback(
@@ -374,13 +390,11 @@ void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
          "print a C2SP tlog-policy that makes other verifiers require a majority")
       ->excludes(signers);
   AddCommand(key, context, "recover",
-             "Restore proofs after the loss of a majority of the signing keys",
-             std::make_shared<CommandArgs>(),
-             [](const Invocation& command, const CommandArgs&) { return RecoverKeys(command); });
+             "Restore proofs after the loss of a majority of the signing keys", RecoverKeys);
 }
 
 /// Prints the entries of a proof as `cairn get` does.
-void PrintProvenEntries(const Invocation& command, const CommandArgs& args,
+void PrintProvenEntries(const Invocation& command, const ProvenReadArgs& args,
                         const client::HeadStore::CheckedProof& part) {
   const auto& values = part.proof.statement->values;
   const std::vector<chain::StatementEntry>& entries = part.verified.statement->entries;
@@ -407,7 +421,7 @@ void PrintProvenChanges(const Invocation& command, const client::HeadStore::Chec
   }
 }
 
-Status CheckGetWithProof(const CommandArgs& args) {
+Status CheckGetWithProof(const ProvenReadArgs& args) {
   if (args.at == Revision{0}) {
     return Status::Usage("revisions begin at 1; omit --at for the newest one");
   }
@@ -432,13 +446,13 @@ struct SavedParts {
   std::string cluster_key;
   std::string audit;  // With --after, the parts so far.
 
-  [[nodiscard]] std::string NextFile(const CommandArgs& args) const {
+  [[nodiscard]] std::string NextFile(const ProvenReadArgs& args) const {
     return args.file + (files.empty() ? "" : ".part" + std::to_string(files.size() + 1));
   }
 };
 
 /// With --after, all parts go into one file, which is saved with the last part.
-Status SavePart(const CommandArgs& args, const client::HeadStore::CheckedProof& part,
+Status SavePart(const ProvenReadArgs& args, const client::HeadStore::CheckedProof& part,
                 SavedParts* parts) {
   const chain::Statement& statement = *part.verified.statement;
   CAIRN_RETURN_IF_ERROR(CheckHistoryIsCurrent(part));
@@ -495,7 +509,7 @@ int ReportSaved(const Invocation& command, const char* op, bool is_history, bool
 
 }  // namespace
 
-int GetWithProof(const Invocation& command, const CommandArgs& args, bool is_history) {
+int GetWithProof(const Invocation& command, const ProvenReadArgs& args, bool is_history) {
   const char* const op = is_history ? "history" : "get";
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
   if (const Status usable = trusted.ok() ? CheckGetWithProof(args) : trusted.status();
@@ -527,14 +541,14 @@ int GetWithProof(const Invocation& command, const CommandArgs& args, bool is_his
   return ReportSaved(command, op, is_history, parts.count == 0 && !args.is_range(), parts);
 }
 
-int PutWithReceipt(const Invocation& command, const CommandArgs& args,
-                   int (*put)(const Invocation&, const CommandArgs&)) {
+int PutWithReceipt(const Invocation& command, const std::string& key, const PutReceiptArgs& args,
+                   const std::function<int()>& put) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  const Status usable = trusted.ok() ? CheckProofPath(args.receipt_file) : trusted.status();
+  const Status usable = trusted.ok() ? CheckProofPath(args.file) : trusted.status();
   if (!usable.ok()) {
     return Reject(command, "put", usable);
   }
-  if (const int failed = put(command, args); failed != 0) {
+  if (const int failed = put(); failed != 0) {
     if (!command.json) {
       *command.streams.err << "no receipt was saved\n";
     }
@@ -542,11 +556,11 @@ int PutWithReceipt(const Invocation& command, const CommandArgs& args,
   }
   const auto checked = client::ProofClient(command.client, trusted.value(), args.no_outcome)
                            .GetReceipt(command.client->last_write());
-  const int saved = ExitCodeAfterWrite(command.streams, true,
-                                       WriteProof(command, "receipt", checked, args.receipt_file));
+  const int saved =
+      ExitCodeAfterWrite(command.streams, true, WriteProof(command, "receipt", checked, args.file));
   if (saved != 0) {
-    *command.streams.err << "to get the receipt later, run `cairn receipt --of "
-                         << text::Quote(args.key) << " -o FILE`\n";
+    *command.streams.err << "to get the receipt later, run `cairn receipt --of " << text::Quote(key)
+                         << " -o FILE`\n";
   }
   return saved;
 }

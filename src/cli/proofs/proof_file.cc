@@ -104,6 +104,21 @@ void AddTrustOptions(CLI::App* command, TrustArgs* args) {
       ->allow_extra_args(false);
 }
 
+CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args) {
+  CLI::Option* after = command
+                           ->add_option("--after", args->after,
+                                        "a head or proof that you have verified; the proof must "
+                                        "continue its history and keys")
+                           ->type_name("FILE");
+  command
+      ->add_option("--accept-unlinked", args->unlinked,
+                   "accept that dropped hashes leave no path from the head of this size")
+      ->needs(after)
+      ->type_name("SIZE")
+      ->allow_extra_args(false);
+  return after;
+}
+
 Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args, bool is_offline) {
   const Result<std::string> given = system::ReadSetting(args.cluster_key, "CAIRN_CLUSTER_KEY");
   CAIRN_RETURN_IF_ERROR(given.status());

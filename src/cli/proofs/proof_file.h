@@ -25,6 +25,8 @@ struct TrustArgs {
 /// Strips the byte order mark and whitespace that an argument such as "$(cat FILE)" may contain.
 [[nodiscard]] std::string TrimArgument(const std::string& arg);
 void AddTrustOptions(CLI::App* command, TrustArgs* args);
+/// Adds --after (the proof file that an audit continues) and --accept-unlinked. Returns the former.
+CLI::Option* AddAuditOptions(CLI::App* command, TrustArgs* args);
 /// Parses the options; the cluster key may be empty. Returns kUsage if one is malformed. Unless
 /// `is_offline`, the file of --after may also rely on the recoveries in the user's saved head.
 [[nodiscard]] Result<chain::TrustAnchors> ParseTrust(const TrustArgs& args,
