@@ -4,11 +4,6 @@
 // ExitCode in base/common/status.h defines the exit codes.
 
 #include <CLI/CLI.hpp>
-#include <cstddef>
-#include <functional>
-#include <iosfwd>
-#include <optional>
-#include <string>
 
 #include "cli/streams.h"
 
@@ -18,9 +13,5 @@ namespace cairn::cli {
 /// `exit_code`. The pointers must stay valid until parsing ends.
 void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code,
                        Streams streams = RealStreams());
-
-/// Runs `cairn verify --cluster` and returns the exit code. AddVerify registers that command.
-[[nodiscard]] int RunVerifyCluster(GlobalOptions global, bool full,
-                                   Streams streams = RealStreams());
 
 }  // namespace cairn::cli

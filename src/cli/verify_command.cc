@@ -10,10 +10,10 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/redact_path.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/admin/verify_record.h"
 #include "cli/admin/write_record.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/client_commands.h"
 #include "cli/offline/backup_files.h"
 #include "cli/offline/file_source.h"
 #include "cli/offline/verify.h"

@@ -34,6 +34,15 @@ void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
 /// Adds the options that fill the prefix lists in `limits`. Each requires the option `client`.
 void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client);
 
+/// `cairn status` shows the nodes; `cairn chain` prints the blocks of one node.
+void AddStatusAndChain(CLI::App* app, const std::shared_ptr<Context>& context);
+/// Runs `cairn verify --cluster` and returns the exit code. AddVerify registers that command.
+[[nodiscard]] int RunVerifyCluster(GlobalOptions global, bool full,
+                                   Streams streams = RealStreams());
+
+/// `cairn fault`: the subcommands that inject and repair faults.
+void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context);
+
 /// `cairn member`: the subcommands that list and change the members and their roles.
 void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
