@@ -8,10 +8,20 @@
 #include "base/text/text.h"
 #include "cli/backup/export.h"
 #include "cli/backup/make_backup.h"
+#include "cli/backup/shared_output.h"
 #include "cli/offline/verify_backup.h"
 
 namespace cairn::cli {
 namespace {
+
+/// Returns text such as "slots 0 to 17". `base` is 0 if the backup has no base.
+std::string DescribeBackupSlots(Slot base, Slot first, Slot last) {
+  if (first > last) {
+    return "no new block after slot " + text::CountText(last);
+  }
+  return (base == 0 ? "" : "the checkpoint of slot " + text::CountText(base) + " and ") + "slots " +
+         text::CountText(base == 0 ? first : base + 1) + " to " + text::CountText(last);
+}
 
 void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& verdict,
                         const std::vector<std::string>& files, bool key_given) {
@@ -60,6 +70,63 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   out << "\n";
 }
 
+int BackUpAndReport(const Invocation& command, const BackupOptions& options) {
+  const bool is_silent = options.file == "-" && StderrSharesStdout(command.streams);
+  if (is_silent) {
+    command.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
+  }
+  const Result<BackupReport> job = options.file == "-" && command.streams.to_terminal
+                                       ? Status::Usage(
+                                             "standard output is a terminal, and a backup is "
+                                             "binary data; name a file, or redirect the output")
+                                       : MakeBackup(command.client, options);
+  Streams report_streams = command.streams;
+  report_streams.out = options.file == "-" ? report_streams.err : report_streams.out;
+  if (!job.ok()) {
+    report_streams.err->clear();
+    return ReportError(report_streams, command.json, "backup", job.status());
+  }
+  const backup::StartFrame& start = job->start;
+  const chain::VerifiedProof& head = job->head;
+  std::optional<text::Json> json;
+  if (command.json && !is_silent) {
+    json = {{"op", "backup"},
+            {"ok", true},
+            {"file", options.file},
+            {"first", start.first},
+            {"base", job->base},
+            {"last", start.last},
+            {"hash", head.hash.Hex()},
+            {"time", head.block.time},
+            {"bytes", job->bytes},
+            {"node", job->node},
+            {"cluster_key", head.head.head.origin}};
+  } else {
+    *report_streams.out << (options.file == "-" ? "standard output" : options.file) << ": "
+                        << DescribeBackupSlots(job->base, start.first, start.last) << " of cluster "
+                        << start.name << ", " << text::SizeText(job->bytes) << ", from node "
+                        << job->node << "\n";
+  }
+  std::string undone;
+  if (job->may_lack_writes) {
+    undone =
+        "the backup can be restored, but may lack the last acknowledged writes: nodes have lost "
+        "files, and can't decide the blocks after slot " +
+        std::to_string(start.last) +
+        ". If you can, put the files back or start the other nodes, and back up again";
+  } else if (!job->is_recorded) {
+    *report_streams.err
+        << "the backup is complete, but no node recorded it, so `cairn status` still shows "
+           "an older one\n";
+  }
+  if (job->first_use && !command.json && !command.client->heads_at().empty()) {
+    *report_streams.err
+        << "store the cluster key separately from the backup; it proves that the file is genuine: "
+        << head.head.head.origin << "\n";
+  }
+  return FinishJob(is_silent ? command.streams : report_streams, "backup", undone, json);
+}
+
 struct BackupArgs {
   std::string file;
   std::string after;
@@ -73,7 +140,9 @@ int RunBackup(const Invocation& command, const BackupArgs& args) {
         Status::Usage("write `cairn backup FILE`, or `cairn backup -` for standard output"));
   }
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  return trusted.ok() ? MakeBackup(command, {args.file, args.after, trusted.value()})
+  const auto print = [&](const std::string& notice) { *command.streams.err << notice << "\n"; };
+  return trusted.ok() ? BackUpAndReport(command, {args.file, args.after, trusted.value(),
+                                                  command.streams.out, print})
                       : Reject(command, "backup", trusted.status());
 }
 

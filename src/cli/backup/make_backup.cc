@@ -11,11 +11,9 @@
 #include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
-#include "cli/admin/command_outcome.h"
 #include "cli/backup/backup_nodes.h"
 #include "cli/backup/backup_target.h"
 #include "cli/backup/item_fetcher.h"
-#include "cli/backup/shared_output.h"
 #include "cli/offline/backup_files.h"
 #include "client/proof_client.h"
 #include "formats/backup/file_writer.h"
@@ -71,19 +69,19 @@ Status CheckContinues(client::Client* client, const std::string& path,
 
 /// Fetches the first head, checks it against the user's stored head, and stores it with its
 /// recoveries.
-Result<client::HeadStore::CheckedProof> FetchFirstHead(const Invocation& command,
+Result<client::HeadStore::CheckedProof> FetchFirstHead(const BackupOptions& options,
                                                        client::ProofClient* proofs,
                                                        system::ProgressLine* progress) {
   Result<client::HeadStore::CheckedProof> head = proofs->GetHead(0);
   if (head.status().code() == Code::kCompacted) {
     // The signatures still authenticate the backup, and a cron job must keep working.
     progress->Erase();
-    *command.streams.err << "note: " << head.status().message() << "\n";
+    options.on_notice("note: " + head.status().message());
     head = proofs->GetHeadSince(0, 0);
   }
   if (head.ok() && !head->notices.empty()) {
     progress->Erase();
-    *command.streams.err << head->notices << "\n";
+    options.on_notice(head->notices);
   }
   return head;
 }
@@ -106,10 +104,9 @@ Status SetBackupHead(client::Client* client, Result<client::HeadStore::CheckedPr
   return Status::Ok();
 }
 
-Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& options,
+Result<BackupJob> PlanBackup(client::Client* client, const BackupOptions& options,
                              const std::optional<BackupTarget>& target,
                              system::ProgressLine* progress) {
-  client::Client* const client = command.client;
   const Result<backup::FileEnd> previous =
       options.after.empty() ? backup::FileEnd{} : ReadBackupEnd(options.after, progress);
   CAIRN_RETURN_IF_ERROR(previous.status());
@@ -118,7 +115,7 @@ Result<BackupJob> PlanBackup(const Invocation& command, const BackupOptions& opt
       " to `cairn backup` and `cairn verify`, in cron jobs too, and make the next "
       "backup without --after";
   client::ProofClient proofs(client, std::move(trusted));
-  Result<client::HeadStore::CheckedProof> head = FetchFirstHead(command, &proofs, progress);
+  Result<client::HeadStore::CheckedProof> head = FetchFirstHead(options, &proofs, progress);
   BackupJob job;
   job.start.name = client->cluster().name;
   job.start.first = options.after.empty() ? 0 : previous->start.last + 1;
@@ -219,110 +216,57 @@ Status WriteBackup(client::Client* client, const std::string& after, const backu
   return status;
 }
 
-Status WriteToOutput(const Streams& streams, std::string_view bytes) {
-  streams.out->write(bytes.data(), static_cast<std::streamsize>(bytes.size())).flush();
-  return *streams.out
-             ? Status::Ok()
-             : Status::Other(
-                   "can't write to standard output; the disk may be full, or the pipe closed");
+Status WriteToOutput(std::ostream* out, std::string_view bytes) {
+  out->write(bytes.data(), static_cast<std::streamsize>(bytes.size())).flush();
+  return *out ? Status::Ok()
+              : Status::Other(
+                    "can't write to standard output; the disk may be full, or the pipe closed");
 }
 
 /// Syncs standard output. Ignores the errors of pipes and sockets, which can't be synced.
-Status SyncOutput(const Streams& streams) {
-  return streams.out != &std::cout || ::fsync(STDOUT_FILENO) == 0 || errno == EINVAL ||
-                 errno == EROFS
+Status SyncOutput(std::ostream* out) {
+  return out != &std::cout || ::fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS
              ? Status::Ok()
              : storage::SystemError("sync", "standard output", errno);
 }
 
-Result<BackupJob> TakeBackup(const Invocation& command, const BackupOptions& options) {
+Result<BackupJob> TakeBackup(client::Client* client, const BackupOptions& options) {
   std::optional<BackupTarget> target;
   if (options.file != "-") {
     Result<BackupTarget> opened = OpenBackupTarget(options.file, options.after);
     CAIRN_RETURN_IF_ERROR(opened.status());
     target = std::move(opened).value();
-  } else if (command.streams.to_terminal) {
-    return Status::Usage(
-        "standard output is a terminal, and a backup is binary data; name a file, or redirect the "
-        "output");
   }
   system::ProgressLine progress(system::ProgressLine::Terminal());
-  Result<BackupJob> planned = PlanBackup(command, options, target, &progress);
+  Result<BackupJob> planned = PlanBackup(client, options, target, &progress);
   CAIRN_RETURN_IF_ERROR(planned.status());
   BackupJob job = std::move(planned).value();
   const auto sink = [&](std::string_view bytes) {
-    return target ? target->file.Append(bytes) : WriteToOutput(command.streams, bytes);
+    return target ? target->file.Append(bytes) : WriteToOutput(options.standard_output, bytes);
   };
-  Status status = WriteBackup(command.client, options.after, sink, &progress, &job);
-  status = !status.ok() ? status : target ? target->file.Publish() : SyncOutput(command.streams);
+  Status status = WriteBackup(client, options.after, sink, &progress, &job);
+  status = !status.ok() ? status
+           : target     ? target->file.Publish()
+                        : SyncOutput(options.standard_output);
   if (!status.ok() && status.code() != Code::kUnavailable) {
-    AbortBackup(command.client, job.nodes);
+    AbortBackup(client, job.nodes);
   }
   return status.ok() ? Result<BackupJob>(std::move(job)) : status;
 }
 
 }  // namespace
 
-std::string DescribeBackupSlots(Slot base, Slot first, Slot last) {
-  if (first > last) {
-    return "no new block after slot " + text::CountText(last);
-  }
-  return (base == 0 ? "" : "the checkpoint of slot " + text::CountText(base) + " and ") + "slots " +
-         text::CountText(base == 0 ? first : base + 1) + " to " + text::CountText(last);
-}
-
-int MakeBackup(const Invocation& command, const BackupOptions& options) {
-  const bool is_silent = options.file == "-" && StderrSharesStdout(command.streams);
-  if (is_silent) {
-    command.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
-  }
-  const Result<BackupJob> job = TakeBackup(command, options);
-  Streams report_streams = command.streams;
-  report_streams.out = options.file == "-" ? report_streams.err : report_streams.out;
-  if (!job.ok()) {
-    report_streams.err->clear();
-    return ReportError(report_streams, command.json, "backup", job.status());
-  }
-  const backup::StartFrame& start = job->start;
-  const chain::VerifiedProof& head = job->head.verified;
-  const bool recorded = CompleteBackup(command.client, job->nodes, start.last);
-  std::optional<text::Json> json;
-  if (command.json && !is_silent) {
-    json = {{"op", "backup"},
-            {"ok", true},
-            {"file", options.file},
-            {"first", start.first},
-            {"base", job->nodes.base.slot},
-            {"last", start.last},
-            {"hash", head.hash.Hex()},
-            {"time", head.block.time},
-            {"bytes", job->bytes},
-            {"node", job->node},
-            {"cluster_key", head.head.head.origin}};
-  } else {
-    *report_streams.out << (options.file == "-" ? "standard output" : options.file) << ": "
-                        << DescribeBackupSlots(job->nodes.base.slot, start.first, start.last)
-                        << " of cluster " << start.name << ", " << text::SizeText(job->bytes)
-                        << ", from node " << job->node << "\n";
-  }
-  std::string undone;
-  if (job->nodes.may_lack_writes) {
-    undone =
-        "the backup can be restored, but may lack the last acknowledged writes: nodes have lost "
-        "files, and can't decide the blocks after slot " +
-        std::to_string(start.last) +
-        ". If you can, put the files back or start the other nodes, and back up again";
-  } else if (!recorded) {
-    *report_streams.err
-        << "the backup is complete, but no node recorded it, so `cairn status` still shows "
-           "an older one\n";
-  }
-  if (job->first_use && !command.json && !command.client->heads_at().empty()) {
-    *report_streams.err
-        << "store the cluster key separately from the backup; it proves that the file is genuine: "
-        << head.head.head.origin << "\n";
-  }
-  return FinishJob(is_silent ? command.streams : report_streams, "backup", undone, json);
+Result<BackupReport> MakeBackup(client::Client* client, const BackupOptions& options) {
+  const Result<BackupJob> job = TakeBackup(client, options);
+  CAIRN_RETURN_IF_ERROR(job.status());
+  return BackupReport{.start = job->start,
+                      .base = job->nodes.base.slot,
+                      .head = job->head.verified,
+                      .bytes = job->bytes,
+                      .node = job->node,
+                      .first_use = job->first_use,
+                      .may_lack_writes = job->nodes.may_lack_writes,
+                      .is_recorded = CompleteBackup(client, job->nodes, job->start.last)};
 }
 
 }  // namespace cairn::cli
