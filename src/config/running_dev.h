@@ -18,6 +18,16 @@ namespace cairn::config {
 /// The default folder of `cairn dev`.
 inline constexpr char kDevFolder[] = "cairn-dev";
 
+/// The environment variable in which `cairn dev` passes the port of its web page to its nodes.
+inline constexpr char kDevPortVariable[] = "CAIRN_DEV_PORT";
+/// The variable in which `cairn dev` passes its --listen, for the nodes' HTTP and etcd ports.
+inline constexpr char kDevListenVariable[] = "CAIRN_DEV_LISTEN";
+/// The variable in which `cairn dev` passes the folder for the node's journal of syncs.
+inline constexpr char kDevJournalVariable[] = "CAIRN_DEV_JOURNAL";
+/// The variable with which `cairn crashtest` makes its node record client calls from the start. Its
+/// value is a space-separated list of additional etcd ports.
+inline constexpr char kCrashTestNodeVariable[] = "CAIRN_DEV_CRASHTEST";
+
 struct RunningDev {
   std::string folder;           ///< Absolute.
   std::string started_in = {};  ///< The working directory that it serves; empty if none.

@@ -14,6 +14,7 @@
 #include "cli/admin/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/members_text.h"
+#include "cli/render/summary.h"
 #include "client/member_change.h"
 #include "config/add_entry.h"
 #include "config/members_file.h"

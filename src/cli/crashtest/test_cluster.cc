@@ -14,10 +14,10 @@
 #include "cli/admin/wait_conditions.h"
 #include "cli/crashtest/etcd_forwarder.h"
 #include "cli/dev/dev_file.h"
-#include "cli/server/server.h"
 #include "client/admin.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
+#include "config/running_dev.h"
 
 namespace cairn::cli {
 namespace {
@@ -100,10 +100,10 @@ Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port, in
   CAIRN_RETURN_IF_ERROR(
       ExportEtcdForwarder(folder, extra_etcd_ports.empty() ? file->nodes.front().etcd_port : 0));
   node_log_.open(folder + "/node.log");
-  nodes_.emplace(
-      file->path,
-      std::vector{fmt::format("{}={}", kCrashTestNodeVariable, fmt::join(extra_etcd_ports, " "))},
-      [this](NodeId, const std::string& line) { WriteToNodeLog(line); });
+  nodes_.emplace(file->path,
+                 std::vector{fmt::format("{}={}", config::kCrashTestNodeVariable,
+                                         fmt::join(extra_etcd_ports, " "))},
+                 [this](NodeId, const std::string& line) { WriteToNodeLog(line); });
   client_.emplace(file.value(), client::Options{.timeout = kTestNodeTimeout},
                   client::RealEnvironment(file.value()));
   return StartNode();

@@ -29,10 +29,10 @@
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"
 #include "cli/server/log.h"
-#include "cli/server/server.h"
 #include "cli/shell/shell.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
+#include "config/running_dev.h"
 
 namespace cairn::cli {
 namespace {
@@ -51,7 +51,7 @@ class DevScreen {
     editor_.PrintAbovePrompt([&] { std::cout << text << std::flush; });
   }
   void PrintNodeLine(NodeId node, std::string line) {
-    const system::Emphasis emphasis = TakeEmphasis(&line);
+    const system::Emphasis emphasis = node::TakeEmphasis(&line);
     // Log lines already name their node, but console output does not.
     const std::string name = "node " + std::to_string(node);
     const std::string labelled = NodeOfLogLine(line) == node ? line : name + " " + line;
@@ -60,7 +60,8 @@ class DevScreen {
       [[maybe_unused]] const ssize_t written = ::write(log_.get(), copy.data(), copy.size());
     }
     if (IsShown(emphasis, is_brief_)) {
-      const std::string style = std::string(NodeColour(node)).append(EmphasisEscape(emphasis));
+      const std::string style =
+          std::string(NodeColour(node)).append(node::EmphasisEscape(emphasis));
       editor_.PrintAbovePrompt([&] {
         coloured_ ? PrintStyled(style, labelled) : void(std::cout << labelled);
         std::cout << '\n' << std::flush;
@@ -77,6 +78,12 @@ class DevScreen {
   bool is_brief_;
 };
 
+Result<std::unique_ptr<client::Client>> OpenDevClient(const std::string& cluster_file) {
+  GlobalOptions global;
+  global.config = cluster_file;
+  return OpenClient({&global, nullptr, RealStreams()}, 0);
+}
+
 /// Runs client commands from the prompt. Recreates its client when the cluster file changes,
 /// because all the nodes that the old client knew may be gone.
 class DevConsole {
@@ -90,10 +97,7 @@ class DevConsole {
     if (shell_ && modified_time == modified_time_) {
       return Status::Ok();
     }
-    GlobalOptions global;
-    global.config = cluster_file_;
-    Result<std::unique_ptr<client::Client>> opened =
-        OpenClient({&global, nullptr, RealStreams()}, 0);
+    Result<std::unique_ptr<client::Client>> opened = OpenDevClient(cluster_file_);
     CAIRN_RETURN_IF_ERROR(opened.status());
     modified_time_ = modified_time;
     client_ = std::move(opened).value();
@@ -333,12 +337,13 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
   DevPower power(setup->folder);
   DevNodes nodes(
       setup->cluster.path,
-      {kDevPortVariable + ("=" + std::to_string(setup->port)),
-       kDevListenVariable + ("=" + setup->listen)},
+      {config::kDevPortVariable + ("=" + std::to_string(setup->port)),
+       config::kDevListenVariable + ("=" + setup->listen)},
       [&screen](NodeId node, const std::string& line) { screen.PrintNodeLine(node, line); },
       &power);
   const auto print_line = [&screen](const std::string& line) { screen.Print(line + "\n"); };
-  DevMembers members(setup->cluster.path, &nodes, &setup->ports, print_line);
+  DevMembers members([setup] { return OpenDevClient(setup->cluster.path); }, &nodes, &setup->ports,
+                     print_line);
   const DevCluster cluster{&nodes, &members};
   const Status control_status =
       StartDevControlServer(setup->folder, [setup, cluster](const std::string& line) {

@@ -9,9 +9,8 @@
 #include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/system/clock.h"
-#include "cli/command.h"
 #include "cli/dev/dev_file.h"
-#include "cli/render/members_text.h"
+#include "cli/render/summary.h"
 #include "client/admin.h"
 #include "config/members_file.h"
 
@@ -70,9 +69,9 @@ Result<std::string> DescribeDevChange(const client::MemberChangeResult& outcome)
 
 }  // namespace
 
-DevMembers::DevMembers(std::string cluster_file, DevNodes* nodes, ReservedPorts* ports,
+DevMembers::DevMembers(ClientFactory open_client, DevNodes* nodes, ReservedPorts* ports,
                        std::function<void(const std::string&)> on_progress)
-    : cluster_file_(std::move(cluster_file)),
+    : open_client_(std::move(open_client)),
       nodes_(nodes),
       ports_(ports),
       on_progress_(std::move(on_progress)) {}
@@ -82,10 +81,7 @@ Result<std::string> DevMembers::RunChange(ChangeFunction change, NodeId node) {
   if (!lock.owns_lock()) {
     return Status::Unavailable("members change one at a time: wait until the last change is done");
   }
-  GlobalOptions global;
-  global.config = cluster_file_;
-  const Result<std::unique_ptr<client::Client>> opened =
-      OpenClient({&global, nullptr, RealStreams()}, 0);
+  const Result<std::unique_ptr<client::Client>> opened = open_client_();
   CAIRN_RETURN_IF_ERROR(opened.status());
   client::Client& client = *opened.value();
   client::MembershipView membership;

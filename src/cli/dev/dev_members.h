@@ -3,6 +3,7 @@
 // updates the cluster file, and starts or stops the process.
 
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 
@@ -17,8 +18,11 @@ namespace cairn::cli {
 /// rejected, if it takes more than 30 s, or if another change is in progress.
 class DevMembers {
  public:
+  /// Returns a new client for the current cluster file.
+  using ClientFactory = std::function<Result<std::unique_ptr<client::Client>>()>;
+
   /// The pointers are not owned. `on_progress` receives progress messages.
-  DevMembers(std::string cluster_file, DevNodes* nodes, ReservedPorts* ports,
+  DevMembers(ClientFactory open_client, DevNodes* nodes, ReservedPorts* ports,
              std::function<void(const std::string&)> on_progress);
 
   /// Adds the node; 0 means the lowest free id. Renames the files of a former node with that id.
@@ -40,7 +44,7 @@ class DevMembers {
       client::Client& client, const client::MemberChangeRequest& request,
       const std::function<Status(const client::MembershipView&)>& on_recorded) const;
 
-  const std::string cluster_file_;
+  const ClientFactory open_client_;
   DevNodes* const nodes_;
   ReservedPorts* const ports_;
   const std::function<void(const std::string&)> on_progress_;

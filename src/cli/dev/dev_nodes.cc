@@ -20,8 +20,8 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/signal_name.h"
-#include "cli/server/log.h"
-#include "cli/server/server.h"
+#include "config/running_dev.h"
+#include "node/observe/log_emphasis.h"
 
 namespace cairn::cli {
 namespace {
@@ -182,7 +182,7 @@ void DevNodes::Run(NodeId node, const std::string& journal) {
     for (std::string& variable : variables_) {
       variables.push_back(variable.data());
     }
-    std::string journal_variable = kDevJournalVariable + ("=" + journal);
+    std::string journal_variable = config::kDevJournalVariable + ("=" + journal);
     if (!journal.empty()) {
       variables.push_back(journal_variable.data());
     }
@@ -203,7 +203,7 @@ void DevNodes::Run(NodeId node, const std::string& journal) {
         }
       }
       last_line = ForwardOutput(node, output[0]);
-      TakeEmphasis(&last_line);
+      node::TakeEmphasis(&last_line);
       ::waitpid(pid, &status, 0);
     } else {
       ::close(input[1]);

@@ -10,10 +10,10 @@
 #include "base/common/return_if_error.h"
 #include "cli/dev/dev_file.h"
 #include "cli/offline/new_cluster_text.h"
-#include "cli/server/server.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
+#include "node/start/resource_checks.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
@@ -52,7 +52,7 @@ Status SettleLocalUsers(bool insecure, config::Cluster* file) {
     file->insecure = true;
     return RewriteDevFile(*file, file->cluster_key);
   }
-  return CheckUsersCanBeIdentified(*file);
+  return start::CheckUsersCanBeIdentified(*file);
 }
 
 }  // namespace

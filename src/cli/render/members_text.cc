@@ -6,6 +6,7 @@
 #include "api/json/members_json.h"
 #include "base/common/printable.h"
 #include "base/text/text.h"
+#include "cli/render/summary.h"
 #include "cli/render/table.h"
 
 namespace cairn::cli {
@@ -35,33 +36,7 @@ TableRow MemberRow(const client::MemberState& state, NodeId leader) {
           MemberStateText(state, leader)};
 }
 
-std::string FailuresText(std::size_t count, const std::string& kind) {
-  return (count == 0 ? "no" : std::to_string(count)) + kind + (count > 1 ? "s" : "");
-}
-
 }  // namespace
-
-std::string FaultToleranceText(const client::MembershipView& membership) {
-  const std::size_t voters = membership.table.CountVoters();
-  std::vector<NodeId> absent;
-  for (const client::MemberState& state : membership.members) {
-    if (state.member.is_voter() && !state.is_active_voter) {
-      absent.push_back(state.member.id);
-    }
-  }
-  const std::string voters_text = std::to_string(voters) + (voters == 1 ? " voter" : " voters");
-  if (absent.empty()) {
-    return voters_text + (voters == 1 ? " tolerates " : " tolerate ") +
-           FailuresText(membership.CountTolerableFailures(), " failure");
-  }
-  const std::size_t serving = membership.CountActiveVoters();
-  return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " +
-         voters_text +
-         (serving < QuorumOf(voters)
-              ? (serving == 1 ? " is not a majority" : " are not a majority")
-              : " tolerate " +
-                    FailuresText(membership.CountTolerableFailures(), " further failure"));
-}
 
 std::string MemberChangeLine(const client::MembershipView& membership) {
   const std::string waits =

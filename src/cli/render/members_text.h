@@ -9,8 +9,6 @@
 
 namespace cairn::cli {
 
-/// Returns text such as "3 voters tolerate 1 failure", without a newline. Names absent voters.
-[[nodiscard]] std::string FaultToleranceText(const client::MembershipView& membership);
 /// Returns a line on the open membership change or the joining node, or "" if there is neither.
 [[nodiscard]] std::string MemberChangeLine(const client::MembershipView& membership);
 /// Returns the output of `member list`: a table, the open change and the fault tolerance.

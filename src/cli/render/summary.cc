@@ -366,6 +366,10 @@ void CompareVersions(const std::vector<client::NodeReport>& reports, Summary* su
   }
 }
 
+std::string FailuresText(std::size_t count, const std::string& kind) {
+  return (count == 0 ? "no" : std::to_string(count)) + kind + (count > 1 ? "s" : "");
+}
+
 }  // namespace
 
 Summary Summarize(const std::vector<client::NodeReport>& reports) {
@@ -402,6 +406,28 @@ Summary Summarize(const std::vector<client::NodeReport>& reports) {
     }
   }
   return summary;
+}
+
+std::string FaultToleranceText(const client::MembershipView& membership) {
+  const std::size_t voters = membership.table.CountVoters();
+  std::vector<NodeId> absent;
+  for (const client::MemberState& state : membership.members) {
+    if (state.member.is_voter() && !state.is_active_voter) {
+      absent.push_back(state.member.id);
+    }
+  }
+  const std::string voters_text = std::to_string(voters) + (voters == 1 ? " voter" : " voters");
+  if (absent.empty()) {
+    return voters_text + (voters == 1 ? " tolerates " : " tolerate ") +
+           FailuresText(membership.CountTolerableFailures(), " failure");
+  }
+  const std::size_t serving = membership.CountActiveVoters();
+  return "without " + text::NodesText(absent) + ", " + std::to_string(serving) + " of " +
+         voters_text +
+         (serving < QuorumOf(voters)
+              ? (serving == 1 ? " is not a majority" : " are not a majority")
+              : " tolerate " +
+                    FailuresText(membership.CountTolerableFailures(), " further failure"));
 }
 
 }  // namespace cairn::cli

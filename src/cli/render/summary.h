@@ -32,4 +32,7 @@ struct Summary {
 
 [[nodiscard]] Summary Summarize(const std::vector<client::NodeReport>& reports);
 
+/// Returns text such as "3 voters tolerate 1 failure", without a newline. Names absent voters.
+[[nodiscard]] std::string FaultToleranceText(const client::MembershipView& membership);
+
 }  // namespace cairn::cli

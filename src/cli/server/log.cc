@@ -129,7 +129,7 @@ class ServerLogSink : public StandardError {
         filters_(!style.force_emphasis),
         is_brief_(!style.json && !style.verbose && ::isatty(STDERR_FILENO) == 1) {
     set_color(spdlog::level::trace, NodeColour(id));
-    struct stat file{};
+    struct stat file {};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
       writer_ = new AsyncWriter;  // Never freed, because its thread runs until exit.
     }
@@ -167,10 +167,10 @@ class ServerLogSink : public StandardError {
  private:
   void Write(const spdlog::details::log_msg& message, Emphasis emphasis) {
     spdlog::details::log_msg shown = message;
-    const std::string style(emphasizes_ ? EmphasisEscape(emphasis) : "");
+    const std::string style(emphasizes_ ? node::EmphasisEscape(emphasis) : "");
     const std::string styled =
         style + text::EscapeControls({message.payload.data(), message.payload.size()}) +
-        std::string(style.empty() ? "" : kNoColour);
+        std::string(style.empty() ? "" : node::kEndOfEmphasis);
     shown.payload = styled;
     const auto write = [&] { StandardError::log(shown); };
     if (terminal::LineEditor* editor = log_editor.load()) {
@@ -192,7 +192,7 @@ class ServerLogSink : public StandardError {
 
 /// Returns the path of the descriptor's file, or "" if it is not a regular file or was unlinked.
 std::string PathOf(int fd) {
-  struct stat file{};
+  struct stat file {};
   if (::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink == 0) {
     return {};
   }
@@ -204,7 +204,7 @@ std::string PathOf(int fd) {
 /// Redirects `fd` to append to `path`, creating the file if necessary. Returns false and sets errno
 /// on failure.
 bool ReopenFile(int fd, const std::string& path) {
-  struct stat before{};
+  struct stat before {};
   const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
   if (file < 0) {
@@ -231,27 +231,8 @@ void InitLog(NodeId id, const LogStyle& style) {
   spdlog::set_default_logger(std::move(logger));
 }
 
-std::string_view EmphasisEscape(Emphasis emphasis) {
-  return emphasis == Emphasis::kBold      ? "\033[1m"
-         : emphasis == Emphasis::kDim     ? "\033[2m"
-         : emphasis == Emphasis::kSummary ? "\033[22m"  // normal intensity
-                                          : "";
-}
-
 bool IsShown(Emphasis emphasis, bool is_brief) {
   return emphasis != (is_brief ? Emphasis::kDim : Emphasis::kSummary);
-}
-
-Emphasis TakeEmphasis(std::string* line) {
-  for (const Emphasis emphasis : {Emphasis::kBold, Emphasis::kDim, Emphasis::kSummary}) {
-    const std::string_view escape = EmphasisEscape(emphasis);
-    if (const std::size_t at = line->find(escape);
-        at != std::string::npos && line->ends_with(kNoColour)) {
-      line->erase(line->size() - kNoColour.size()).erase(at, escape.size());
-      return emphasis;
-    }
-  }
-  return Emphasis::kNone;
 }
 
 NodeId NodeOfLogLine(std::string_view line) {

@@ -10,8 +10,8 @@
 #include "api/status_report.h"
 #include "api/trace.h"
 #include "base/common/types.h"
-#include "base/system/log_context.h"
 #include "cli/terminal/line_editor.h"
+#include "node/observe/log_emphasis.h"
 #include "node/ports/http/http_config.h"
 
 namespace cairn::cli {
@@ -29,10 +29,6 @@ struct LogStyle {
 
 /// Makes this node's log spdlog's default logger.
 void InitLog(NodeId id, const LogStyle& style = {});
-/// Removes the escape sequences of a line's emphasis, and returns that emphasis.
-system::Emphasis TakeEmphasis(std::string* line);
-/// Returns the escape sequence that starts the emphasis, or "" for kNone.
-[[nodiscard]] std::string_view EmphasisEscape(system::Emphasis emphasis);
 /// Returns true if a line with this emphasis is shown: a brief log omits kDim, a full one kSummary.
 [[nodiscard]] bool IsShown(system::Emphasis emphasis, bool is_brief);
 /// Returns the node whose label, such as "node 3", starts the line or follows its time; else 0.

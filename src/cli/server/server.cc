@@ -34,13 +34,14 @@
 #include "config/listen.h"
 #include "config/members_file.h"
 #include "config/own_key.h"
+#include "config/running_dev.h"
 #include "net/wire/endpoint.h"
-#include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 #include "node/checkpoints/archive.h"
 #include "node/connections.h"
 #include "node/faults/sync_faults.h"
 #include "node/node.h"
+#include "node/start/resource_checks.h"
 #include "node/start/restart.h"
 #include "node/start/start_up.h"
 #include "storage/files/files.h"
@@ -225,12 +226,12 @@ class StartupSignalHandler {
 
 /// Returns the port of the web page of `cairn dev`, or 0 if that did not start this process.
 std::uint16_t DevPort() {
-  const char* const port = std::getenv(kDevPortVariable);
+  const char* const port = std::getenv(config::kDevPortVariable);
   return port == nullptr ? 0 : static_cast<std::uint16_t>(std::strtoul(port, nullptr, 10));
 }
 
 std::optional<std::vector<std::uint16_t>> CrashTestPorts() {
-  const char* const variable = std::getenv(kCrashTestNodeVariable);
+  const char* const variable = std::getenv(config::kCrashTestNodeVariable);
   if (variable == nullptr) {
     return std::nullopt;
   }
@@ -239,7 +240,7 @@ std::optional<std::vector<std::uint16_t>> CrashTestPorts() {
 }
 
 std::string DevListen() {
-  const char* const address = std::getenv(kDevListenVariable);
+  const char* const address = std::getenv(config::kDevListenVariable);
   return address == nullptr || DevPort() == 0 ? "" : address;
 }
 
@@ -307,7 +308,7 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
   const StartupSignalHandler signal_handler(signals, manager);
   const std::string directory =
       args.data.empty() ? config::DefaultDataDirectory(cluster, args.id) : args.data;
-  if (const char* const journal = std::getenv(kDevJournalVariable)) {
+  if (const char* const journal = std::getenv(config::kDevJournalVariable)) {
     node::JournalSyncs(directory, journal);
   }
   storage::TrackDirectory(storage::AbsolutePath(directory), [manager] { manager->PingWatchdog(); });
@@ -324,7 +325,7 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
 
 /// Anyone who can edit the cluster file can grant access to the cluster.
 void WarnIfClusterFileWritable(const config::Cluster& cluster) {
-  struct stat info{};
+  struct stat info {};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
       (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
     spdlog::warn(
@@ -471,21 +472,6 @@ void WarnIfOldClusterVersion(const ServerArgs& args) {
 
 }  // namespace
 
-Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
-  const Status lookup = config::AcceptsPlainLinks(cluster) && !cluster.insecure
-                            ? net::CheckUserLookup()
-                            : Status::Ok();
-  if (lookup.ok()) {
-    return Status::Ok();
-  }
-  return Status::Other(fmt::format(
-      "without keys, a node serves only its own user and root, but this system does not report who "
-      "owns a connection ({0}). Run `cairn keys init --config {1}`, or, if you trust all users of "
-      "this machine, write insecure = true in [cluster] of that file, as `cairn dev --insecure` "
-      "does",
-      lookup.message(), cluster.path));
-}
-
 int RunServer(const ServerArgs& args) {
   const auto trace = api::ParseTraceKinds({args.trace});
   if (!args.trace.empty() && !trace.ok()) {
@@ -495,7 +481,7 @@ int RunServer(const ServerArgs& args) {
   if (!cluster.ok()) {
     return PrintServerError(cluster.status());
   }
-  if (const Status known = CheckUsersCanBeIdentified(cluster.value()); !known.ok()) {
+  if (const Status known = start::CheckUsersCanBeIdentified(cluster.value()); !known.ok()) {
     return PrintServerError(known);
   }
   const bool was_wiped = std::getenv(kWipedVariable) != nullptr;
@@ -503,7 +489,7 @@ int RunServer(const ServerArgs& args) {
   Signals signals;  // before any thread starts
   LogStyle style = args.log;
   style.force_emphasis =
-      std::getenv(kDevPortVariable) != nullptr;  // `cairn dev` reads the log from a pipe.
+      std::getenv(config::kDevPortVariable) != nullptr;  // `cairn dev` reads the log from a pipe.
   InitLog(args.id, style);
   WarnIfOldClusterVersion(args);
   if (!args.archive.empty()) {

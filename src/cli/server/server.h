@@ -6,7 +6,6 @@
 #include "base/common/types.h"
 #include "base/common/version.h"
 #include "cli/server/log.h"
-#include "config/cluster.h"
 
 namespace cairn::cli {
 
@@ -23,19 +22,6 @@ struct ServerArgs {
   std::uint64_t checkpoint_bytes = 0;
   std::string archive = {};  ///< The directory for pruned blocks; empty means none.
 };
-
-/// The environment variable in which `cairn dev` passes the port of its web page to its nodes.
-inline constexpr char kDevPortVariable[] = "CAIRN_DEV_PORT";
-/// The variable in which `cairn dev` passes its --listen, for the nodes' HTTP and etcd ports.
-inline constexpr char kDevListenVariable[] = "CAIRN_DEV_LISTEN";
-/// The variable in which `cairn dev` passes the folder for the node's journal of syncs.
-inline constexpr char kDevJournalVariable[] = "CAIRN_DEV_JOURNAL";
-/// The variable with which `cairn crashtest` makes its node record client calls from the start. Its
-/// value is a space-separated list of additional etcd ports.
-inline constexpr char kCrashTestNodeVariable[] = "CAIRN_DEV_CRASHTEST";
-
-/// Fails if the node would refuse even its own user, because the system can't identify local users.
-[[nodiscard]] Status CheckUsersCanBeIdentified(const config::Cluster& cluster);
 
 /// Serves until SIGTERM, SIGINT or the console command `e`, and returns the exit code. The end of
 /// standard input closes only the console. Errors are printed on standard error.

@@ -16,6 +16,8 @@
 
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
+#include "config/listen.h"
+#include "net/wire/local_user.h"
 #include "storage/files/background_work.h"
 #include "storage/files/files.h"
 #include "storage/ledger/block_files.h"
@@ -34,7 +36,7 @@ std::string FormatAmount(std::uint64_t count, std::uint64_t unit) {
 
 Status CheckLimit(__rlimit_resource limit, const char* name, const char* option, std::uint64_t unit,
                   const std::string& subject, std::uint64_t need) {
-  struct rlimit limits{};
+  struct rlimit limits {};
   if (::getrlimit(limit, &limits) != 0) {
     return Status::Ok();
   }
@@ -91,7 +93,7 @@ Status CheckThreads(const ResourceNeeds& needs) {
   ThreadProbe probe;
   while (probe.size() < needs.threads) {
     if (const int error = probe.Add(); error != 0) {
-      struct rlimit limit{};
+      struct rlimit limit {};
       const bool known = ::getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
       return Status::Other(fmt::format(
           "only {} of the {} threads that {} needs can be started ({}): raise the limit of "
@@ -154,7 +156,7 @@ void PrepareBackgroundWork() {
 
 Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes, std::string_view purpose) {
   const std::string path = storage::AbsolutePath(directory);
-  struct statvfs disk{};
+  struct statvfs disk {};
   if (::statvfs(NearestExistingPath(path).c_str(), &disk) != 0) {
     return storage::SystemError("get the free disk space of", path, errno);
   }
@@ -185,6 +187,21 @@ Status CheckSpaceToStart(const std::string& directory) {
   const std::uint64_t copies =
       std::min<std::uint64_t>(storage::BytesOfFiles(ledger), kDiskReserveBytes);
   return CheckFreeSpace(directory, logs.value() + copies, "migrating the block files");
+}
+
+Status CheckUsersCanBeIdentified(const config::Cluster& cluster) {
+  const Status lookup = config::AcceptsPlainLinks(cluster) && !cluster.insecure
+                            ? net::CheckUserLookup()
+                            : Status::Ok();
+  if (lookup.ok()) {
+    return Status::Ok();
+  }
+  return Status::Other(fmt::format(
+      "without keys, a node serves only its own user and root, but this system does not report who "
+      "owns a connection ({0}). Run `cairn keys init --config {1}`, or, if you trust all users of "
+      "this machine, write insecure = true in [cluster] of that file, as `cairn dev --insecure` "
+      "does",
+      lookup.message(), cluster.path));
 }
 
 }  // namespace cairn::start

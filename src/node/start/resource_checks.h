@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/common/status.h"
+#include "config/cluster.h"
 
 namespace cairn::start {
 
@@ -40,5 +41,8 @@ void PrepareBackgroundWork();
 /// block files. A node that passes this check but has less than kDiskReserveBytes free starts and
 /// serves reads.
 [[nodiscard]] Status CheckSpaceToStart(const std::string& directory);
+
+/// Fails if the node would refuse even its own user, because the system can't identify local users.
+[[nodiscard]] Status CheckUsersCanBeIdentified(const config::Cluster& cluster);
 
 }  // namespace cairn::start

@@ -4,6 +4,7 @@
 
 #include "api/json/block_json.h"
 #include "cli/render/render.h"
+#include "cli/render/summary.h"
 #include "unit/cli/render/reports.h"
 
 namespace cairn::cli {
