@@ -145,10 +145,10 @@ cairn_library(node FOLDERS src/node EXCEPT src/node/ports src/node/start
                    spdlog::spdlog fmt::fmt)
 cairn_library(server FOLDERS src/node/start src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
-cairn_library(offline FOLDERS src/cli/offline
-              USES cairn_storage cairn_config spdlog::spdlog fmt::fmt COLD)
+cairn_library(offline FOLDERS src/offline
+              USES cairn_storage cairn_client spdlog::spdlog fmt::fmt COLD)
 cairn_library(cli FOLDERS src/cli
-              EXCEPT src/cli/load src/cli/offline src/cli/render src/cli/server src/cli/terminal
+              EXCEPT src/cli/load src/cli/render src/cli/server src/cli/terminal
               USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)

@@ -9,7 +9,7 @@ What is checked:
   layers     includes point down only, between folders and between files (no rings); a package is
              used in its one place only; the pure folders know no clock, thread, socket, disk, log
              or randomness
-  outputs    commands create and replace files only through src/cli/output_file.h
+  outputs    commands create and replace files only through src/offline/output_file.h
   files      a file of more than 600 lines gets a warning
   tests      each planted bug fits the code, and pages name only tests that exist
 """
@@ -31,7 +31,8 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # too, with "." for its own files. An include points down; folders of one rank can't include each
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
-    {"src/cli": (".", "server", "offline", "load render", "terminal")},
+    {"src/cli": (".", "server", "load render", "terminal")},
+    {"src/offline": (".",)},
     {"src/node": ("start", ".", "ports")},
     {"src/client": (".",)},
     {"src/net": ("peers zmtp", "grpc", "http", "wire", "codec"),
@@ -88,12 +89,12 @@ WRITES_FILE = re.compile(
     r"|MoveDurably|(Create|Replace|Save)(Text)?File)\()")
 # Besides the one writer of outputs, these files write only cairn's own state, in folders that it
 # has created or at paths that no command line names.
-FILE_WRITERS = tuple("src/cli/" + name for name in (
-    "output_file.", "server/log.cc", "server/service_manager.cc",
+FILE_WRITERS = tuple("src/" + name for name in (
+    "offline/output_file.", "cli/server/log.cc", "cli/server/service_manager.cc",
     "offline/new_cluster.cc", "offline/new_directories.cc", "offline/output_directory.cc",
-    "dev/background.cc", "dev/dev_file.cc", "dev/dev_members.cc", "dev/dev_nodes.cc",
-    "dev/dev_page_server.cc", "crashtest/crash_report.cc", "crashtest/crash_run.cc",
-    "crashtest/etcd_forwarder.cc", "crashtest/point_runner.cc", "crashtest/test_cluster."))
+    "cli/dev/background.cc", "cli/dev/dev_file.cc", "cli/dev/dev_members.cc", "cli/dev/dev_nodes.cc",
+    "cli/dev/dev_page_server.cc", "cli/crashtest/crash_report.cc", "cli/crashtest/crash_run.cc",
+    "cli/crashtest/etcd_forwarder.cc", "cli/crashtest/point_runner.cc", "cli/crashtest/test_cluster."))
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 TEST = re.compile(r"^\s*(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+)\s*(?:,\s*(\w+))?")
@@ -204,10 +205,10 @@ def check_includes(root):
 
 
 def check_outputs(root):
-    for path in files_below(root, ("src/cli",), SOURCES):
+    for path in files_below(root, ("src/cli", "src/offline"), SOURCES):
         for number, line in enumerate(lines_of(root, path), 1):
             if not path.startswith(FILE_WRITERS) and WRITES_FILE.search(line.split("//")[0]):
-                yield path, number, "this may destroy a user's file: use cli/output_file.h"
+                yield path, number, "this may destroy a user's file: use offline/output_file.h"
 
 
 def check_lengths(root):

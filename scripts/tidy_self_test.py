@@ -26,7 +26,7 @@ GOOD = {
     "src/core/kv/a.h": HEAD + '#include "core/kv/x.h"\n',
     "src/base/text/json.h": HEAD + "#include <nlohmann/json.hpp>\n",
     "src/cli/console.h": HEAD + '#include "cli/terminal/editor.h"\n',
-    "src/cli/output_file.cc": "AtomicFileWriter::Create(path);\n",
+    "src/offline/output_file.cc": "AtomicFileWriter::Create(path);\n",
     "src/cli/main.cc": '#include "cli/console.h"\n#include <CLI/CLI.hpp>\n',
 }
 

@@ -11,9 +11,9 @@
 #include "base/common/printable.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
-#include "cli/offline/inspect.h"
-#include "cli/offline/new_cluster_text.h"
 #include "cli/render/render.h"
+#include "offline/inspect.h"
+#include "offline/new_cluster_text.h"
 
 namespace cairn::cli {
 namespace {

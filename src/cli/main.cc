@@ -30,7 +30,6 @@
 #include "cli/help/help.h"
 #include "cli/inspect_command.h"
 #include "cli/invocation.h"
-#include "cli/offline/quorum_loss_recovery.h"
 #include "cli/parser.h"
 #include "cli/proofs/prove.h"
 #include "cli/release.h"
@@ -42,6 +41,7 @@
 #include "net/codec/wire.h"
 #include "node/faults/sync_faults.h"
 #include "node/start/resource_checks.h"
+#include "offline/quorum_loss_recovery.h"
 
 namespace {
 

@@ -14,12 +14,12 @@
 #include "cli/admin/verify_record.h"
 #include "cli/admin/write_record.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/offline/backup_files.h"
-#include "cli/offline/file_source.h"
-#include "cli/offline/verify.h"
 #include "cli/proofs/prove.h"
 #include "config/cluster.h"
 #include "formats/backup/format.h"
+#include "offline/backup_files.h"
+#include "offline/file_source.h"
+#include "offline/verify.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

@@ -22,7 +22,7 @@
 #include "net/http/tls.h"
 #include "node/ports/etcd/member_changes.h"
 #include "tests/fuzz/memory_file.h"
-#include "tests/unit/cli/offline/export_sample.h"
+#include "tests/unit/offline/export_sample.h"
 
 namespace cairn::fuzz {
 namespace {

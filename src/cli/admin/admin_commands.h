@@ -20,7 +20,7 @@ void AddInit(CLI::App* parent, int* exit_code, const Streams& streams);
 void AddImport(CLI::App* parent, int* exit_code, const Streams& streams);
 
 /// `cairn restore FILE… --out DIR`: creates the data directories of a whole cluster from a backup
-/// (cli/offline/new_cluster.h). It needs no running node and changes no existing file.
+/// (offline/new_cluster.h). It needs no running node and changes no existing file.
 void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams);
 /// Adds the option --bump-revision, which `restore` and `recover` share.
 void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump);

@@ -1,4 +1,4 @@
-#include "cli/offline/import.h"
+#include "offline/import.h"
 
 #include <fmt/format.h>
 
@@ -17,11 +17,11 @@
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
 #include "cli/command.h"
-#include "cli/offline/import_input.h"
-#include "cli/offline/new_cluster_text.h"
-#include "cli/offline/output_directory.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
+#include "offline/import_input.h"
+#include "offline/new_cluster_text.h"
+#include "offline/output_directory.h"
 
 namespace cairn::cli {
 namespace {

@@ -16,12 +16,12 @@
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
 #include "cli/dev/dev_file.h"
-#include "cli/offline/new_cluster_text.h"
-#include "cli/output_file.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
 #include "config/members_file.h"
+#include "offline/new_cluster_text.h"
+#include "offline/output_file.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
@@ -166,7 +166,7 @@ Status WriteInitFiles(const InitPlan& plan, std::vector<std::string>* created) {
       std::string(config::kInitMarker) + " You may edit it; every machine needs the same file.\n" +
       config::FormatCluster(plan.cluster, {.entries = config::ToMemberEntries(plan.cluster)}, "");
   // The file is world-readable: it holds no secret, and the service runs as another user.
-  CAIRN_RETURN_IF_ERROR(WriteOutput(path, {.name = "a cluster file", .mode = 0644}, text));
+  CAIRN_RETURN_IF_ERROR(offline::WriteOutput(path, {.name = "a cluster file", .mode = 0644}, text));
   created->push_back(path);
   return config::LoadCluster(path).status();
 }

@@ -17,13 +17,13 @@
 #include "cli/admin/admin_commands.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/command.h"
-#include "cli/offline/backup_chain.h"
-#include "cli/offline/new_cluster.h"
-#include "cli/offline/new_cluster_text.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/render/render.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
+#include "offline/backup_chain.h"
+#include "offline/new_cluster.h"
+#include "offline/new_cluster_text.h"
 
 namespace cairn::cli {
 namespace {

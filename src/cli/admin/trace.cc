@@ -16,11 +16,11 @@
 #include "cli/admin/trace_recording.h"
 #include "cli/command.h"
 #include "cli/locks/interrupt.h"
-#include "cli/output_file.h"
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"
 #include "client/membership_view.h"
 #include "client/trace_feed.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 namespace {
@@ -34,7 +34,7 @@ constexpr Micros kFirstReplyTimeout = 500'000;
 constexpr Micros kTraceDrainTime = 300'000;
 
 /// `html` is any recording. The result refers to it.
-OutputKind RecordingKind(std::string_view html) {
+offline::OutputKind RecordingKind(std::string_view html) {
   return {.name = "a recording of `cairn trace`",
           .magic = html.substr(0, html.find("/title>")),
           .mode = std::nullopt,
@@ -117,7 +117,7 @@ Status TraceRunner::Prepare(const TraceArgs& args, const GlobalOptions& global) 
   }
   recording_.emplace(cluster_, nodes_);
   CatchInterrupts();
-  return CheckOutput(html_path_, RecordingKind(recording_->Html()));
+  return offline::CheckOutput(html_path_, RecordingKind(recording_->Html()));
 }
 
 Status TraceRunner::SaveRecording() {
@@ -130,7 +130,7 @@ Status TraceRunner::SaveRecording() {
   }
   recording_->ReadDirectories();
   const std::string html = recording_->Html();
-  CAIRN_RETURN_IF_ERROR(WriteOutput(html_path_, RecordingKind(html), html));
+  CAIRN_RETURN_IF_ERROR(offline::WriteOutput(html_path_, RecordingKind(html), html));
   *streams_.err << (recording_->size() < TraceRecording::kMaxEvents ? ""
                                                                     : "the recording is full; ")
                 << "saved " << recording_->size() << " events in " << html_path_

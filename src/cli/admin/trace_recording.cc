@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/common/check.h"
-#include "cli/offline/inspect.h"
 #include "node/ports/http/page.h"
 #include "node/ports/http/trace_tail.h"
+#include "offline/inspect.h"
 
 namespace cairn::cli {
 namespace {

@@ -9,15 +9,16 @@
 
 #include "base/common/return_if_error.h"
 #include "base/text/lines.h"
-#include "cli/offline/file_source.h"
 #include "core/chain/sha256.h"
+#include "offline/file_source.h"
 
 namespace cairn::cli {
 namespace {
 
 constexpr std::size_t kRecordChunkBytes = std::size_t{1} << 20;
 constexpr std::size_t kRecordKeyDigits = 10;
-constexpr OutputKind kRecordOutput{.name = "a record of writes", .magic = kRecordMagic, .mode = {}};
+constexpr offline::OutputKind kRecordOutput{
+    .name = "a record of writes", .magic = kRecordMagic, .mode = {}};
 
 /// Parses the lines of a record, and skips empty ones.
 class RecordParser {
@@ -102,9 +103,9 @@ Result<WriteRecord> ReadWriteRecord(const std::string& path) {
 Result<RecordWriter> RecordWriter::Create(const std::string& path, const std::string& prefix) {
   RecordWriter writer;
   writer.buffer_ = fmt::format("{}1 {}\n", kRecordMagic, prefix);
-  CAIRN_RETURN_IF_ERROR(CheckOutput(path, kRecordOutput));
-  CAIRN_RETURN_IF_ERROR(WriteOutput(path, kRecordOutput, writer.buffer_));
-  Result<OutputFile> file = OutputFile::Create(path, kRecordOutput);
+  CAIRN_RETURN_IF_ERROR(offline::CheckOutput(path, kRecordOutput));
+  CAIRN_RETURN_IF_ERROR(offline::WriteOutput(path, kRecordOutput, writer.buffer_));
+  Result<offline::OutputFile> file = offline::OutputFile::Create(path, kRecordOutput);
   CAIRN_RETURN_IF_ERROR(file.status());
   writer.file_ = std::move(file).value();
   return writer;

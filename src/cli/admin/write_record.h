@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/common/block.h"
-#include "cli/output_file.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 
@@ -54,7 +54,7 @@ class RecordWriter {
   [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
 
  private:
-  OutputFile file_;
+  offline::OutputFile file_;
   std::string buffer_;
   Status status_;
   std::uint64_t acknowledged_ = 0;

@@ -7,9 +7,9 @@
 #include "base/common/printable.h"
 #include "base/text/text.h"
 #include "cli/backup/export.h"
-#include "cli/backup/make_backup.h"
 #include "cli/backup/shared_output.h"
-#include "cli/offline/verify_backup.h"
+#include "offline/make_backup.h"
+#include "offline/verify_backup.h"
 
 namespace cairn::cli {
 namespace {
@@ -70,16 +70,17 @@ void PrintBackupVerdict(const Context& context, const offline::BackupVerdict& ve
   out << "\n";
 }
 
-int BackUpAndReport(const Invocation& command, const BackupOptions& options) {
+int BackUpAndReport(const Invocation& command, const offline::BackupOptions& options) {
   const bool is_silent = options.file == "-" && StderrSharesStdout(command.streams);
   if (is_silent) {
     command.streams.err->setstate(std::ios::badbit);  // The stream now discards all messages.
   }
-  const Result<BackupReport> job = options.file == "-" && command.streams.to_terminal
-                                       ? Status::Usage(
-                                             "standard output is a terminal, and a backup is "
-                                             "binary data; name a file, or redirect the output")
-                                       : MakeBackup(command.client, options);
+  const Result<offline::BackupReport> job =
+      options.file == "-" && command.streams.to_terminal
+          ? Status::Usage(
+                "standard output is a terminal, and a backup is "
+                "binary data; name a file, or redirect the output")
+          : offline::MakeBackup(command.client, options);
   Streams report_streams = command.streams;
   report_streams.out = options.file == "-" ? report_streams.err : report_streams.out;
   if (!job.ok()) {

@@ -12,7 +12,7 @@
 #include "base/text/input_error.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
-#include "cli/offline/new_cluster_text.h"
+#include "offline/new_cluster_text.h"
 
 namespace cairn::cli {
 namespace {

@@ -17,9 +17,9 @@
 #include "base/common/return_if_error.h"
 #include "base/system/file.h"
 #include "cli/crashtest/application.h"
-#include "cli/offline/new_cluster_text.h"
 #include "cli/terminal/command_line.h"
 #include "net/wire/tcp.h"
+#include "offline/new_cluster_text.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

@@ -8,7 +8,7 @@
 #include "base/common/return_if_error.h"
 #include "base/text/input_error.h"
 #include "base/text/text.h"
-#include "cli/output_file.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 namespace {
@@ -90,10 +90,11 @@ std::string JUnitXml(const JUnitSuite& suite, const std::vector<PointReport>& re
 
 Status WriteJUnitFile(const std::string& path, const JUnitSuite& suite,
                       const std::vector<PointReport>& reports, bool is_final) {
-  Result<OutputFile> file = OutputFile::Create(path, {.name = "a JUnit file of `cairn crashtest`",
-                                                      .magic = kJUnitStart,
-                                                      .mode = std::nullopt,
-                                                      .allows_stream = true});
+  Result<offline::OutputFile> file =
+      offline::OutputFile::Create(path, {.name = "a JUnit file of `cairn crashtest`",
+                                         .magic = kJUnitStart,
+                                         .mode = std::nullopt,
+                                         .allows_stream = true});
   CAIRN_RETURN_IF_ERROR(file.status());
   return file->is_stream() && !is_final ? Status::Ok()
                                         : std::move(file).value().Publish(JUnitXml(suite, reports));

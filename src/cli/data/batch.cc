@@ -22,8 +22,8 @@
 #include "cli/data/export_reader.h"
 #include "cli/data/transaction_handlers.h"
 #include "cli/data/transaction_input.h"
-#include "cli/offline/import_lines.h"
 #include "cli/render/transaction_text.h"
+#include "offline/import_lines.h"
 
 namespace cairn::cli {
 namespace {

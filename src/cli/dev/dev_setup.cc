@@ -9,11 +9,11 @@
 
 #include "base/common/return_if_error.h"
 #include "cli/dev/dev_file.h"
-#include "cli/offline/new_cluster_text.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
 #include "node/start/resource_checks.h"
+#include "offline/new_cluster_text.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {

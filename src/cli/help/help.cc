@@ -9,8 +9,8 @@
 #include "cli/help/completion.h"
 #include "cli/help/help_text.h"
 #include "cli/help/man_pages.h"
-#include "cli/output_file.h"
 #include "cli/usage.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 namespace {
@@ -29,7 +29,7 @@ Status WriteManPages(const CommandDoc& root, const std::filesystem::path& direct
                          error.message());
   }
   for (const auto& [name, page] : ManPages(root)) {
-    CAIRN_RETURN_IF_ERROR(WriteOutput(
+    CAIRN_RETURN_IF_ERROR(offline::WriteOutput(
         directory / name,
         {.name = "a man page of cairn", .magic = ".TH CAIRN", .mode = std::nullopt}, page));
   }

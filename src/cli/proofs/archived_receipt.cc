@@ -9,11 +9,11 @@
 #include "base/common/return_if_error.h"
 #include "base/system/progress.h"
 #include "base/text/text.h"
-#include "cli/offline/backup_directory.h"
-#include "cli/offline/backup_files.h"
 #include "core/chain/proof_maker.h"
 #include "formats/backup/frame_contents.h"
 #include "formats/backup/frame_reader.h"
+#include "offline/backup_directory.h"
+#include "offline/backup_files.h"
 
 namespace cairn::cli {
 namespace {

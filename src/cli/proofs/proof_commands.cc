@@ -74,11 +74,11 @@ void PrintProofNotices(const Invocation& command, const client::HeadStore::Check
 
 int WriteProof(const Invocation& command, const std::string& op,
                const Result<client::HeadStore::CheckedProof>& checked, const std::string& file,
-               const OutputKind& kind = kNewProof) {
+               const offline::OutputKind& kind = kNewProof) {
   Status written = checked.ok() ? CheckHistoryIsCurrent(checked.value()) : checked.status();
   const std::string bytes = written.ok() ? chain::FormatProof(checked->proof) : "";
   if (written.ok() && !file.empty()) {
-    written = WriteOutput(file, kind, bytes);
+    written = offline::WriteOutput(file, kind, bytes);
   }
   if (!written.ok()) {
     return Reject(command, op, written);
@@ -102,7 +102,7 @@ int WriteProof(const Invocation& command, const std::string& op,
 
 /// Returns kUsage if WriteProof would be unable to create the file.
 Status CheckProofPath(const std::string& file) {
-  const Status usable = CheckOutput(file, kNewProof);
+  const Status usable = offline::CheckOutput(file, kNewProof);
   return usable.ok() ? usable : Status::Usage("nothing was sent: " + usable.message());
 }
 
@@ -465,7 +465,7 @@ Status SavePart(const ProvenReadArgs& args, const client::HeadStore::CheckedProo
   if (args.trust.after.empty() ||
       (statement.next_key.empty() && statement.next_position.revision == 0)) {
     const std::string file = parts->NextFile(args);
-    CAIRN_RETURN_IF_ERROR(WriteOutput(file, kNewProof, std::exchange(parts->audit, {})));
+    CAIRN_RETURN_IF_ERROR(offline::WriteOutput(file, kNewProof, std::exchange(parts->audit, {})));
     parts->files.push_back(file);
   }
   parts->first = parts->first == 0 ? statement.question.begin.revision : parts->first;

@@ -15,13 +15,13 @@
 #include "base/text/input_error.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
-#include "cli/offline/file_source.h"
 #include "client/head_store.h"
 #include "client/link/cluster_pin.h"
 #include "config/cluster.h"
 #include "config/find_cluster_file.h"
 #include "core/chain/note.h"
 #include "core/chain/recovery.h"
+#include "offline/file_source.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
@@ -270,7 +270,7 @@ Result<std::string> KeepIfRefreshLoses(const std::string& file, const chain::Pro
   const Result<chain::Proof> existing = ReadProof(copy);
   const Status saved = existing.ok() && existing.value() == earlier
                            ? Status::Ok()
-                           : WriteOutput(copy, kNewProof, chain::FormatProof(earlier));
+                           : offline::WriteOutput(copy, kNewProof, chain::FormatProof(earlier));
   if (saved.code() == Code::kUsage) {
     return Status::Usage("the new receipt would lack " + lost +
                          ", and the earlier one can't be kept as " + copy +

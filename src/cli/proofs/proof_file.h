@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/common/status.h"
-#include "cli/output_file.h"
 #include "core/chain/proof.h"
 #include "core/chain/proof_check.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 
@@ -65,9 +65,9 @@ void ReadProofParts(const std::string& path,
 
 /// A proof never overwrites a file, not even a proof, which could be the start of an audit or the
 /// only proof of pruned changes.
-inline constexpr OutputKind kNewProof{.name = "a proof"};
+inline constexpr offline::OutputKind kNewProof{.name = "a proof"};
 /// For the commands that edit a proof file. They have parsed it, so its first bytes don't matter.
-inline constexpr OutputKind kEditedProof{.name = "a proof", .magic = ""};
+inline constexpr offline::OutputKind kEditedProof{.name = "a proof", .magic = ""};
 /// Saves `earlier` beside `file` if `refreshed` lacks its outcome or its witnesses' signatures.
 /// Returns a line that reports the copy, or "". Returns kUsage if another file has the copy's name.
 [[nodiscard]] Result<std::string> KeepIfRefreshLoses(const std::string& file,

@@ -81,7 +81,7 @@ SavedHeadResult ReportFork(const ProofFile& older, const ProofFile& newer, const
     text += "; add -o FILE to keep the evidence";
   } else {
     const Status written =
-        WriteOutput(out, kNewProof, chain::FormatFork({older.proof, newer.proof}));
+        offline::WriteOutput(out, kNewProof, chain::FormatFork({older.proof, newer.proof}));
     text += written.ok() ? "; the evidence is in " + out : "; " + written.message();
   }
   return {Status::Integrity(text), "", ForkJson(older.verified, newer.verified)};
@@ -232,7 +232,7 @@ SavedHeadResult JoinSignatures(const SavedHeadArgs& args) {
   if (const Status after = CheckProofBytes(bytes); !after.ok()) {
     return refuse("the proof would not verify with these signatures", after);
   }
-  const Status written = WriteOutput(args.file, kEditedProof, bytes);
+  const Status written = offline::WriteOutput(args.file, kEditedProof, bytes);
   return {written,
           names.empty() ? args.file + " already has these signatures"
                         : args.file + " has the signature of " +

@@ -5,8 +5,8 @@
 #include <fstream>
 #include <string>
 
-#include "cli/offline/file_source.h"
 #include "cli/verify_command.h"
+#include "offline/file_source.h"
 #include "tests/unit/storage/temp_directory.h"
 
 namespace cairn::cli {

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "cli/admin/admin_commands.h"
-#include "tests/unit/cli/offline/export_sample.h"
+#include "tests/unit/offline/export_sample.h"
 #include "unit/cli/command_fixture.h"
 
 namespace cairn::cli {
