@@ -143,7 +143,7 @@ cairn_library(load FOLDERS src/cli/load USES cairn_client)
 cairn_library(node FOLDERS src/node EXCEPT src/node/ports src/node/start
               USES cairn_engine cairn_ports cairn_storage cairn_config cairn_crashtest_proto
                    spdlog::spdlog fmt::fmt)
-cairn_library(server FOLDERS src/node/start src/cli/terminal src/cli/render src/cli/server
+cairn_library(server FOLDERS src/node/start src/health src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
 cairn_library(offline FOLDERS src/offline
               USES cairn_storage cairn_client spdlog::spdlog fmt::fmt COLD)

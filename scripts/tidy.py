@@ -32,7 +32,7 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
     {"src/cli": (".", "server", "load render", "terminal")},
-    {"src/offline": (".",)},
+    {"src/offline": (".",), "src/health": (".",)},
     {"src/node": ("start", ".", "ports")},
     {"src/client": (".",)},
     {"src/net": ("peers zmtp", "grpc", "http", "wire", "codec"),

@@ -69,6 +69,7 @@ cairn_test(unit/node/ports cairn_ports cairn_client)
 target_sources(cairn_ports_test PRIVATE unit/net/http/test_client.cc unit/net/grpc/grpc_client.cc)
 cairn_test(unit/node/start cairn_server)
 cairn_test(unit/node cairn_server)
+cairn_test(unit/health cairn_server)
 cairn_test(unit/cli/load cairn_load cairn_core)
 cairn_test(unit/cli/terminal cairn_server)
 cairn_test(unit/offline cairn_offline cairn_server)
@@ -150,7 +151,7 @@ cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup
             replica engine config USES cairn_engine cairn_config)
 cairn_suite(net FOLDERS codec net ports client load USES cairn_ports cairn_load)
 # Without start, whose tests fork: a child lacks the threads that RocksDB started in earlier tests.
-cairn_suite(node FOLDERS node attacks offline render server terminal cli fuzz
+cairn_suite(node FOLDERS node attacks health offline render server terminal cli fuzz
             USES cairn_cli cairn_source_tree)
 # Separate, so that unit/storage/leaks.cc hides no leak of other code.
 cairn_suite(storage FOLDERS storage USES cairn_server)

@@ -21,8 +21,8 @@
 #include "cli/invocation.h"
 #include "cli/load/report.h"
 #include "cli/locks/interrupt.h"
-#include "cli/render/summary.h"
 #include "client/membership_view.h"
+#include "health/summary.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::cli {
@@ -71,7 +71,7 @@ Result<NodeId> ParseNode(const std::string& node_arg, const config::Cluster& clu
                        ". You can also write --node leader or --node all");
 }
 
-Result<NodeId> FindLeader(const Summary& summary) {
+Result<NodeId> FindLeader(const health::Summary& summary) {
   if (summary.leader == 0) {
     return Status(summary.problem.code(), "--node leader: " + summary.problem.message());
   }
@@ -101,7 +101,7 @@ class Bench {
   Status RunSeries(const load::LoadOptions& options);
   Result<load::BenchRun> RunOnce(const std::string& op, const load::LoadOptions& options,
                                  int number);
-  Result<load::LoadOptions> MakeOptions(Micros timeout, const Summary& summary) const;
+  Result<load::LoadOptions> MakeOptions(Micros timeout, const health::Summary& summary) const;
   [[nodiscard]] load::LoadOptions WithClients(std::uint32_t clients) const;
   Status Fill(load::LoadOptions options);
   void Print(const load::BenchRun& run);
@@ -138,7 +138,7 @@ Status Bench::Prepare() {
     CAIRN_RETURN_IF_ERROR(record.status());
     record_ = std::move(record).value();
   }
-  const Summary summary = Summarize(client.StatusOfAll());
+  const health::Summary summary = health::Summarize(client.StatusOfAll());
   cluster_ = client::ClusterWithCurrentMembers(client);
   Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
   CAIRN_RETURN_IF_ERROR(options.status());
@@ -189,7 +189,7 @@ Status Bench::ChooseKeys(client::Client* client) {
                    ", which no benchmark has written; delete that key, or leave out --keep");
 }
 
-Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const Summary& summary) const {
+Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const health::Summary& summary) const {
   load::LoadOptions options = options_;
   options.op = ParseLoadOp(args_.op);
   options.rate = args_.rate;

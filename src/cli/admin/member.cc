@@ -14,10 +14,10 @@
 #include "cli/admin/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/members_text.h"
-#include "cli/render/summary.h"
 #include "client/member_change.h"
 #include "config/add_entry.h"
 #include "config/members_file.h"
+#include "health/summary.h"
 
 namespace cairn::cli {
 namespace {
@@ -266,7 +266,8 @@ CommandOutcome ExecuteMemberChange(client::Client* client, const MemberSubcomman
   CommandOutcome outcome{.result = std::move(done.result),
                          .json_fields = MembershipJson(done.membership)};
   if (outcome.result.ok()) {
-    const std::string line = outcome.result.value + "; " + FaultToleranceText(done.membership);
+    const std::string line =
+        outcome.result.value + "; " + health::FaultToleranceText(done.membership);
     outcome.text = line + "\n";
     outcome.json_fields["message"] = line;
   }

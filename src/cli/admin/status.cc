@@ -12,7 +12,7 @@ namespace {
 /// Returns 0 only if there is a leader with a majority, and no nodes are known to disagree.
 int RunStatus(const Invocation& command) {
   const client::ClusterReports reports = client::PollAllNodes(*command.client);
-  const Summary summary = Summarize(reports.members);
+  const health::Summary summary = health::Summarize(reports.members);
   if (command.json && command.streams.console_client != nullptr) {
     ReportResult(command, {"status", {}, {}}, client::ToOperationResult(summary.problem), "");
   }

@@ -43,7 +43,8 @@ Status CheckMembersCanUpgrade(const api::ManageCall& call,
 }
 
 client::OperationResult RequestUpgrade(client::Client* client, ClusterVersion version,
-                                       const UpgradeOptions& options, const Summary& summary) {
+                                       const UpgradeOptions& options,
+                                       const health::Summary& summary) {
   api::ManageCall call{.kind = api::ManageCall::Kind::kUpgrade, .version = version};
   const std::vector<config::NodeAddress> nodes = client->nodes();
   for (const NodeId node : options.without) {
@@ -69,7 +70,7 @@ client::OperationResult RequestUpgrade(client::Client* client, ClusterVersion ve
 
 int RunUpgrade(const Invocation& command, const UpgradeOptions& options) {
   const std::vector<client::NodeReport> reports = command.client->StatusOfAll();
-  const Summary summary = Summarize(reports);
+  const health::Summary summary = health::Summarize(reports);
   const ClusterVersion before = summary.version;
   const ClusterVersion target = options.to != 0 ? options.to : DefaultUpgradeTarget(reports);
   const ClusterVersion after = std::max(before, target);

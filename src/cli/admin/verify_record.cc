@@ -10,10 +10,10 @@
 
 #include "base/system/progress.h"
 #include "base/text/plural.h"
-#include "cli/admin/wait_conditions.h"
 #include "cli/admin/write_record.h"
 #include "cli/render/render.h"
 #include "client/membership_view.h"
+#include "health/wait_conditions.h"
 
 namespace cairn::cli {
 namespace {
@@ -81,14 +81,14 @@ RecordComparison CompareRecord(const WriteRecord& record, client::Client* client
 std::vector<RecordComparison> CompareEverywhere(const WriteRecord& record, client::Client* client,
                                                 Micros timeout) {
   // The reads report whatever a wait has missed.
-  (void)WaitForConditions(client, {.leader = true}, timeout);
+  (void)health::WaitForConditions(client, {.leader = true}, timeout);
   std::vector<RecordComparison> results = {CompareRecord(record, client, 0, 0)};
   const bool was_read = results.front().read.ok();
   if (was_read && !results.front().differs()) {
-    WaitConditions all;
+    health::WaitConditions all;
     std::ranges::transform(client->nodes(), std::back_inserter(all.caught_up),
                            &config::NodeAddress::id);
-    (void)WaitForConditions(client, all, timeout);
+    (void)health::WaitForConditions(client, all, timeout);
   }
   const std::vector<client::NodeReport> reports = client->StatusOfAll();
   const Slot cluster_slot = was_read ? results.front().slot : ~Slot{0};

@@ -4,14 +4,14 @@
 
 #include "base/common/return_if_error.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/admin/wait_conditions.h"
 #include "cli/invocation.h"
+#include "health/wait_conditions.h"
 
 namespace cairn::cli {
 namespace {
 
 /// Returns kUsage if there is no condition, or if the conditions can never hold.
-Status CheckWaitConditions(const WaitConditions& conditions, client::Client* client) {
+Status CheckWaitConditions(const health::WaitConditions& conditions, client::Client* client) {
   if (conditions.IsEmpty()) {
     return Status::Usage(
         "name a condition: --leader, --new-leader OLD, --no-leader, --up N, --down N, --caught-up "
@@ -36,11 +36,11 @@ Status CheckWaitConditions(const WaitConditions& conditions, client::Client* cli
   return Status::Ok();
 }
 
-int RunWait(const Invocation& command, const WaitConditions& conditions, Micros timeout) {
+int RunWait(const Invocation& command, const health::WaitConditions& conditions, Micros timeout) {
   if (const Status status = CheckWaitConditions(conditions, command.client); !status.ok()) {
     return Reject(command, "wait", status);
   }
-  const WaitOutcome waited = WaitForConditions(command.client, conditions, timeout);
+  const health::WaitOutcome waited = health::WaitForConditions(command.client, conditions, timeout);
   CommandOutcome outcome{.result = client::ToOperationResult(waited.status)};
   outcome.json_fields["tip"] = waited.leader ? text::Json(waited.leader->tip) : text::Json();
   outcome.json_fields["tip_hash"] =
@@ -55,7 +55,7 @@ int RunWait(const Invocation& command, const WaitConditions& conditions, Micros 
 }  // namespace
 
 void AddWait(CLI::App* parent, const std::shared_ptr<Context>& context) {
-  const auto conditions = std::make_shared<WaitConditions>();
+  const auto conditions = std::make_shared<health::WaitConditions>();
   CLI::App* app =
       AddCommand(parent, context, "wait", "Wait until the cluster is in a given state",
                  [conditions, global = context->global](const Invocation& command) {

@@ -11,13 +11,13 @@
 #include "api/transaction_format.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
-#include "cli/admin/wait_conditions.h"
 #include "cli/crashtest/etcd_forwarder.h"
 #include "cli/dev/dev_file.h"
 #include "client/admin.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
+#include "health/wait_conditions.h"
 
 namespace cairn::cli {
 namespace {
@@ -118,7 +118,7 @@ Status TestCluster::StartNode() {
   CAIRN_RETURN_IF_ERROR(nodes_->Start(kTestNode));
   const auto check_alive = [this] { return CheckNodeAlive(); };
   CAIRN_RETURN_IF_ERROR(
-      WaitForConditions(&*client_, {.has_cluster_key = true}, kTestNodeTimeout, check_alive)
+      health::WaitForConditions(&*client_, {.has_cluster_key = true}, kTestNodeTimeout, check_alive)
           .status);
   return Poll();
 }

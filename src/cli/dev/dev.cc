@@ -17,7 +17,6 @@
 
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
-#include "cli/admin/wait_conditions.h"
 #include "cli/command.h"
 #include "cli/dev/background.h"
 #include "cli/dev/dev_control.h"
@@ -33,6 +32,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
 #include "config/running_dev.h"
+#include "health/wait_conditions.h"
 
 namespace cairn::cli {
 namespace {
@@ -301,8 +301,8 @@ Status AwaitDevNodes(const DevSetup& setup, DevNodes* nodes, client::Client* cli
                                          " did not start: " + ended.begin()->second);
   };
   const Status status =
-      WaitForConditions(client, {.same_tip = true, .has_cluster_key = setup.is_new}, timeout,
-                        check_alive)
+      health::WaitForConditions(client, {.same_tip = true, .has_cluster_key = setup.is_new},
+                                timeout, check_alive)
           .status;
   return status.ok() ? status
                      : Status(status.code(), status.message() + "; the log is " + setup.log_path());

@@ -10,9 +10,9 @@
 #include "base/keys/key_file.h"
 #include "base/system/clock.h"
 #include "cli/dev/dev_file.h"
-#include "cli/render/summary.h"
 #include "client/admin.h"
 #include "config/members_file.h"
+#include "health/summary.h"
 
 namespace cairn::cli {
 namespace {
@@ -64,7 +64,7 @@ Result<std::string> DescribeDevChange(const client::MemberChangeResult& outcome)
   if (!outcome.result.ok()) {
     return Status(outcome.result.code, outcome.result.message);
   }
-  return outcome.result.value + "; " + FaultToleranceText(outcome.membership);
+  return outcome.result.value + "; " + health::FaultToleranceText(outcome.membership);
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 #include "api/json/members_json.h"
 #include "base/common/printable.h"
 #include "base/text/text.h"
-#include "cli/render/summary.h"
 #include "cli/render/table.h"
+#include "health/summary.h"
 
 namespace cairn::cli {
 namespace {
@@ -63,7 +63,7 @@ std::string MembershipText(const client::MembershipView& membership) {
          (membership.leader == 0 &&
                   membership.CountActiveVoters() >= QuorumOf(membership.table.CountVoters())
               ? "no node leads, so the state of the links is not known"
-              : FaultToleranceText(membership)) +
+              : health::FaultToleranceText(membership)) +
          "\n";
 }
 

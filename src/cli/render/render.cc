@@ -256,7 +256,8 @@ std::vector<std::string> NotesOf(const api::StatusReport& report) {
   return notes;
 }
 
-std::string StatusText(const std::vector<client::NodeReport>& reports, const Summary& summary,
+std::string StatusText(const std::vector<client::NodeReport>& reports,
+                       const health::Summary& summary,
                        const std::vector<client::NodeReport>& others) {
   std::vector<TableRow> rows = {{"node", "role", "ballot", "decided", "applied", "tip", "tip hash",
                                  "sessions", "longest turn", "links"}};
@@ -292,7 +293,8 @@ std::string StatusText(const std::vector<client::NodeReport>& reports, const Sum
   return text;
 }
 
-text::Json StatusJson(const std::vector<client::NodeReport>& reports, const Summary& summary,
+text::Json StatusJson(const std::vector<client::NodeReport>& reports,
+                      const health::Summary& summary,
                       const std::vector<client::NodeReport>& others) {
   text::Json json;
   json["leader"] = summary.leader == 0 ? text::Json(nullptr) : text::Json(summary.leader);

@@ -10,8 +10,8 @@
 
 #include "base/common/block.h"
 #include "base/text/json.h"
-#include "cli/render/summary.h"
 #include "client/client.h"
+#include "health/summary.h"
 
 namespace cairn::cli {
 
@@ -30,11 +30,11 @@ namespace cairn::cli {
 /// A table of the members, a sentence on the situation, the nodes' notes, and warnings. `others`: as in
 /// client::ClusterReports.
 [[nodiscard]] std::string StatusText(const std::vector<client::NodeReport>& reports,
-                                     const Summary& summary,
+                                     const health::Summary& summary,
                                      const std::vector<client::NodeReport>& others = {});
 /// Fields: leader (id or null), quorum, nodes (api/json/status_json.h), those of MembershipJson, others.
 [[nodiscard]] text::Json StatusJson(const std::vector<client::NodeReport>& reports,
-                                    const Summary& summary,
+                                    const health::Summary& summary,
                                     const std::vector<client::NodeReport>& others = {});
 
 /// The operation that a person asked for.

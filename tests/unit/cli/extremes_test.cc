@@ -8,9 +8,9 @@
 
 #include "cli/load/load_generator.h"
 #include "cli/render/render.h"
-#include "cli/render/summary.h"
 #include "client/admin.h"
 #include "client/client.h"
+#include "health/summary.h"
 #include "unit/client/fake_cluster.h"
 
 namespace cairn::cli {
@@ -139,7 +139,7 @@ TEST(ClientExtremesTest, AReportAtItsExtremesIsShown) {
       client::Client client(fake.cluster, client::Options{}, fake.MakeEnvironment());
       const std::vector<client::NodeReport> reports = client.StatusOfAll();
       ASSERT_EQ(reports.size(), 3U);
-      const cli::Summary summary = cli::Summarize(reports);
+      const health::Summary summary = health::Summarize(reports);
       EXPECT_FALSE(cli::StatusText(reports, summary).empty());
       EXPECT_FALSE(cli::StatusJson(reports, summary).dump().empty());
     }

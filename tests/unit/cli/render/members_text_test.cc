@@ -4,8 +4,8 @@
 
 #include "api/json/block_json.h"
 #include "cli/render/render.h"
-#include "cli/render/summary.h"
-#include "unit/cli/render/reports.h"
+#include "health/summary.h"
+#include "unit/health/reports.h"
 
 namespace cairn::cli {
 namespace {
@@ -25,21 +25,22 @@ TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
 }
 
 TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
-  const client::MembershipView roll =
-      client::BuildMembershipView({Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                   Report(2, api::NodeRole::kFollower, 9, 1, true),
-                                   Report(3, api::NodeRole::kFollower, 9, 1, true),
-                                   Report(4, api::NodeRole::kFollower, 9, 1, true), Silent(5)});
-  EXPECT_EQ(FaultToleranceText(roll), "without node 5, 4 of 5 voters tolerate 1 further failure");
-  EXPECT_EQ(FaultToleranceText(
-                client::BuildMembershipView({Report(1, api::NodeRole::kLeader, 9, 1, true)})),
+  const client::MembershipView roll = client::BuildMembershipView(
+      {health::Report(1, api::NodeRole::kLeader, 9, 1, true),
+       health::Report(2, api::NodeRole::kFollower, 9, 1, true),
+       health::Report(3, api::NodeRole::kFollower, 9, 1, true),
+       health::Report(4, api::NodeRole::kFollower, 9, 1, true), health::Silent(5)});
+  EXPECT_EQ(health::FaultToleranceText(roll),
+            "without node 5, 4 of 5 voters tolerate 1 further failure");
+  EXPECT_EQ(health::FaultToleranceText(client::BuildMembershipView(
+                {health::Report(1, api::NodeRole::kLeader, 9, 1, true)})),
             "1 voter tolerates no failure");
 }
 
 TEST(MembersTextTest, NodesWithTheSameDifferenceShareALine) {
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
-                                             Silent(3)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 9, 1, true), health::Silent(3)};
   reports[0].report->differences = {"the file lacks node 4"};
   reports[1].report->differences = {"the file lacks node 4", "it runs elsewhere"};
   EXPECT_EQ(DifferenceLines(reports),

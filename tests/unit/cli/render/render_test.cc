@@ -6,7 +6,7 @@
 #include "base/common/roster.h"
 #include "base/common/signers.h"
 #include "core/chain/block_format.h"
-#include "unit/cli/render/reports.h"
+#include "unit/health/reports.h"
 
 namespace cairn::cli {
 namespace {
@@ -125,9 +125,9 @@ TEST(RenderTest, AnOperationInJsonHasTheDocumentedFields) {
 }
 
 TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
-  const std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                                   Silent(2)};
-  const text::Json json = StatusJson(reports, Summarize(reports));
+  const std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true), health::Silent(2)};
+  const text::Json json = StatusJson(reports, health::Summarize(reports));
   EXPECT_EQ(Fields(json),
             (std::vector<std::string>{"leader", "quorum", "cluster_version", "retain",
                                       "retain_seconds", "drop_hashes", "nodes", "members",
@@ -161,11 +161,11 @@ TEST(RenderTest, AStatusInJsonHasTheDocumentedFields) {
 }
 
 TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
-                                             Silent(3)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 9, 1, true), health::Silent(3)};
   const auto says = [&reports](const std::string& words) {
-    return StatusText(reports, Summarize(reports)).find(words) != std::string::npos;
+    return StatusText(reports, health::Summarize(reports)).find(words) != std::string::npos;
   };
   EXPECT_FALSE(says("last backup")) << "older nodes can't tell";
   reports[0].report->backup_age = 10;
@@ -178,7 +178,7 @@ TEST(RenderTest, StatusNamesTheNewestBackupThatAnyNodeKnows) {
 }
 
 TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
-  client::NodeReport busy = Report(2, api::NodeRole::kFollower, 1200, 1, true);
+  client::NodeReport busy = health::Report(2, api::NodeRole::kFollower, 1200, 1, true);
   busy.report->replica.goal = 52'000;
   busy.report->replica.lost = 3;
   busy.report->replica.full = true;
@@ -186,9 +186,9 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
   busy.report->sessions = 81;
   busy.report->longest_turn = 12'345;
   busy.report->notes = {"the disk is slow", "it rains"};
-  const std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                                   busy, Silent(3)};
-  const std::string text = StatusText(reports, Summarize(reports));
+  const std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true), busy, health::Silent(3)};
+  const std::string text = StatusText(reports, health::Summarize(reports));
   EXPECT_NE(
       text.find("answer from node 3\n"
                 "cluster version 1\n"
@@ -200,7 +200,7 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
                 "node 2: it rains\n"),
       std::string::npos)
       << text;
-  const text::Json json = StatusJson(reports, Summarize(reports))["nodes"][1];
+  const text::Json json = StatusJson(reports, health::Summarize(reports))["nodes"][1];
   EXPECT_EQ(json["goal"], 52'000);
   EXPECT_EQ(json["lost"], 3);
   EXPECT_EQ(json["full"], true);
@@ -211,8 +211,9 @@ TEST(RenderTest, WhatANodeIsBusyWithIsInItsStatus) {
 }
 
 TEST(RenderTest, StatusShowsBasesAndInstalls) {
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 900, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 5, 1, true)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 900, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 5, 1, true)};
   reports[0].report->replica.speaks = kThirdVersion;
   reports[0].report->replica.base = 800;
   reports[0].report->replica.lost_parts = 1;
@@ -221,19 +222,19 @@ TEST(RenderTest, StatusShowsBasesAndInstalls) {
   behind.installs = 800;
   behind.parts = 40;
   behind.parts_here = 12;
-  const std::string text = StatusText(reports, Summarize(reports));
+  const std::string text = StatusText(reports, health::Summarize(reports));
   EXPECT_NE(text.find("base: slot 800 at node 1 (the blocks below it are pruned)\n"
                       "node 1: 1 part of its checkpoint is damaged and being fetched again\n"
                       "node 2: installing the checkpoint of slot 800: 12 of 40 parts\n"),
             std::string::npos)
       << text;
-  const text::Json json = StatusJson(reports, Summarize(reports))["nodes"];
+  const text::Json json = StatusJson(reports, health::Summarize(reports))["nodes"];
   EXPECT_EQ(json[0]["base"], 800);
   EXPECT_EQ(text::Dump(json[1]["installs"]), R"({"slot":800,"parts":40,"parts_here":12})");
 }
 
 TEST(RenderTest, AFollowerThatIsAsFarAsTheNetworkLetsItIsNotCatchingUp) {
-  client::NodeReport near = Report(2, api::NodeRole::kFollower, 1200, 1, true);
+  client::NodeReport near = health::Report(2, api::NodeRole::kFollower, 1200, 1, true);
   near.report->replica.goal = 1210;
   EXPECT_TRUE(NotesOf(*near.report).empty());
   near.report->replica.lost = 1;
@@ -243,11 +244,11 @@ TEST(RenderTest, AFollowerThatIsAsFarAsTheNetworkLetsItIsNotCatchingUp) {
 }
 
 TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 10, 1, true),
-                                             Silent(3)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 10, 1, true), health::Silent(3)};
   reports[0].report->longest_turn = 4'321;
-  EXPECT_EQ(StatusText(reports, Summarize(reports)),
+  EXPECT_EQ(StatusText(reports, health::Summarize(reports)),
             "node  role      ballot  decided  applied  tip  tip hash      sessions  longest turn  "
             "links\n"
             "1     leader    3.1     9        9        9    090909090909  0         4.3 ms        "
@@ -264,16 +265,16 @@ TEST(RenderTest, AStatusForPeopleIsATableAndASentence) {
 TEST(RenderTest, TheClustersIdentityIsInItsStatus) {
   Hash block_1;
   block_1.bytes.fill(0xab);
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 9, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 9, 1, true),
-                                             Silent(3)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 9, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 9, 1, true), health::Silent(3)};
   reports[0].report->formed = block_1;  // the other one does not know it yet
-  EXPECT_NE(StatusText(reports, Summarize(reports))
+  EXPECT_NE(StatusText(reports, health::Summarize(reports))
                 .find("cluster identity: " + block_1.Hex() + " (the hash of block 1)\n"),
             std::string::npos);
-  EXPECT_EQ(StatusJson(reports, Summarize(reports))["nodes"][0]["formed"], block_1.Hex());
+  EXPECT_EQ(StatusJson(reports, health::Summarize(reports))["nodes"][0]["formed"], block_1.Hex());
   reports[1].report->formed = Hash{};
-  const std::string text = StatusText(reports, Summarize(reports));
+  const std::string text = StatusText(reports, health::Summarize(reports));
   EXPECT_NE(text.find("!!! TWO CLUSTERS: what answers as node 1 has the block 1 " + block_1.Hex() +
                       ", what answers as node 2 has "),
             std::string::npos)

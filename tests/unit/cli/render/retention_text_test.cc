@@ -4,15 +4,15 @@
 
 #include "api/json/block_json.h"
 #include "cli/render/render.h"
-#include "unit/cli/render/reports.h"
+#include "unit/health/reports.h"
 
 namespace cairn::cli {
 namespace {
 
 TEST(RetentionTextTest, StatusShowsPolicySizeAndCheckpoints) {
-  std::vector<client::NodeReport> reports = {Report(1, api::NodeRole::kLeader, 900, 1, true),
-                                             Report(2, api::NodeRole::kFollower, 700, 1, true),
-                                             Silent(3)};
+  std::vector<client::NodeReport> reports = {
+      health::Report(1, api::NodeRole::kLeader, 900, 1, true),
+      health::Report(2, api::NodeRole::kFollower, 700, 1, true), health::Silent(3)};
   api::StatusReport& leader = *reports[0].report;
   api::StatusReport& behind = *reports[1].report;
   leader.replica.policy = {RetentionPolicy::Kind::kPeriod, 3600, true};
@@ -35,7 +35,7 @@ TEST(RetentionTextTest, StatusShowsPolicySizeAndCheckpoints) {
   leader.replica.pruning_waits = "a backup";
   leader.differed = 600;
   EXPECT_EQ(NotesOf(leader).size(), 2U);
-  const text::Json json = StatusJson(reports, Summarize(reports));
+  const text::Json json = StatusJson(reports, health::Summarize(reports));
   EXPECT_EQ(json["retain_seconds"], 3600);
   EXPECT_EQ(text::Dump(json["nodes"][0]["pending_checkpoint"]), R"({"slot":800,"bytes":3072})");
   EXPECT_EQ(json["nodes"][0]["prune_waits"], "a backup");

@@ -1,15 +1,15 @@
-#include "cli/admin/wait_conditions.h"
+#include "health/wait_conditions.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/text/text.h"
-#include "cli/render/summary.h"
 #include "client/catch_up_blocker.h"
 #include "client/link/wait_times.h"
 #include "client/membership_view.h"
+#include "health/summary.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 namespace {
 
 std::string NodeMessage(NodeId node, const std::string& message) {
@@ -261,4 +261,4 @@ WaitOutcome WaitForConditions(client::Client* client, const WaitConditions& cond
   return outcome;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::health

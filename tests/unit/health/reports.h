@@ -6,7 +6,7 @@
 
 #include "client/client.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 
 /// A node that answers: what it follows or leads is in round 3.
 inline client::NodeReport Report(NodeId node, api::NodeRole role, Slot tip, NodeId leader,
@@ -30,4 +30,4 @@ inline client::NodeReport Report(NodeId node, api::NodeRole role, Slot tip, Node
 /// One that does not.
 inline client::NodeReport Silent(NodeId node) { return {node, std::nullopt, "no answer"}; }
 
-}  // namespace cairn::cli
+}  // namespace cairn::health

@@ -1,4 +1,4 @@
-#include "cli/render/summary.h"
+#include "health/summary.h"
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 #include "base/text/text.h"
 #include "client/catch_up_blocker.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 namespace {
 
 using api::ReplicaStatus;
@@ -430,4 +430,4 @@ std::string FaultToleranceText(const client::MembershipView& membership) {
                     FailuresText(membership.CountTolerableFailures(), " further failure"));
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::health

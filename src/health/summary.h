@@ -8,7 +8,7 @@
 
 #include "client/membership_view.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 
 struct Summary {
   client::MembershipView roll;
@@ -35,4 +35,4 @@ struct Summary {
 /// Returns text such as "3 voters tolerate 1 failure", without a newline. Names absent voters.
 [[nodiscard]] std::string FaultToleranceText(const client::MembershipView& membership);
 
-}  // namespace cairn::cli
+}  // namespace cairn::health

@@ -1,11 +1,11 @@
-#include "cli/render/summary.h"
+#include "health/summary.h"
 
 #include <gtest/gtest.h>
 
 #include "tests/unit/base/common/contains.h"
-#include "unit/cli/render/reports.h"
+#include "unit/health/reports.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 namespace {
 
 TEST(SummaryTest, SaysInWordsThatThereIsNoMajority) {
@@ -193,4 +193,4 @@ TEST(SummaryTest, AnEmptyNodeBesideAChainIsNoNewCluster) {
 }
 
 }  // namespace
-}  // namespace cairn::cli
+}  // namespace cairn::health

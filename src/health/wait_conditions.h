@@ -8,7 +8,7 @@
 
 #include "client/client.h"
 
-namespace cairn::cli {
+namespace cairn::health {
 
 /// All conditions must hold in the same round of reports.
 struct WaitConditions {
@@ -50,4 +50,4 @@ struct WaitOutcome {
                                             const WaitConditions& conditions, Micros timeout,
                                             const std::function<Status()>& on_poll = nullptr);
 
-}  // namespace cairn::cli
+}  // namespace cairn::health
