@@ -147,9 +147,10 @@ cairn_library(server FOLDERS src/node/start src/health src/cli/terminal src/cli/
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
 cairn_library(offline FOLDERS src/offline
               USES cairn_storage cairn_client spdlog::spdlog fmt::fmt COLD)
+cairn_library(dev FOLDERS src/dev USES cairn_server cairn_offline COLD)
 cairn_library(cli FOLDERS src/cli
               EXCEPT src/cli/load src/cli/render src/cli/server src/cli/terminal
-              USES cairn_server cairn_offline cairn_load CLI11::CLI11 COLD)
+              USES cairn_dev cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)
 # The linker keeps the first copy of each template, so the optimised objects come before the cold ones.

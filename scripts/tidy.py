@@ -32,6 +32,7 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
     {"src/cli": (".", "server", "load render", "terminal")},
+    {"src/dev": (".",)},
     {"src/offline": (".",), "src/health": (".",)},
     {"src/node": ("start", ".", "ports")},
     {"src/client": (".",)},
@@ -92,8 +93,8 @@ WRITES_FILE = re.compile(
 FILE_WRITERS = tuple("src/" + name for name in (
     "offline/output_file.", "cli/server/log.cc", "cli/server/service_manager.cc",
     "offline/new_cluster.cc", "offline/new_directories.cc", "offline/output_directory.cc",
-    "cli/dev/background.cc", "cli/dev/dev_file.cc", "cli/dev/dev_members.cc", "cli/dev/dev_nodes.cc",
-    "cli/dev/dev_page_server.cc", "cli/crashtest/crash_report.cc", "cli/crashtest/crash_run.cc",
+    "dev/background.cc", "dev/dev_file.cc", "dev/dev_members.cc", "dev/dev_nodes.cc",
+    "dev/dev_page_server.cc", "cli/crashtest/crash_report.cc", "cli/crashtest/crash_run.cc",
     "cli/crashtest/etcd_forwarder.cc", "cli/crashtest/point_runner.cc", "cli/crashtest/test_cluster."))
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
@@ -205,7 +206,7 @@ def check_includes(root):
 
 
 def check_outputs(root):
-    for path in files_below(root, ("src/cli", "src/offline"), SOURCES):
+    for path in files_below(root, ("src/cli", "src/dev", "src/offline"), SOURCES):
         for number, line in enumerate(lines_of(root, path), 1):
             if not path.startswith(FILE_WRITERS) and WRITES_FILE.search(line.split("//")[0]):
                 yield path, number, "this may destroy a user's file: use offline/output_file.h"

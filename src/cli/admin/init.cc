@@ -15,11 +15,11 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/dev/dev_file.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
 #include "config/members_file.h"
+#include "dev/dev_file.h"
 #include "offline/new_cluster_text.h"
 #include "offline/output_file.h"
 #include "storage/files/files.h"
@@ -96,8 +96,8 @@ InitPlan PlanInit(const InitArgs& args) {
   std::map<std::string, NodeId> nodes_per_host;
   for (NodeId id = 1; id <= (args.hosts.empty() ? args.nodes : args.hosts.size()); ++id) {
     // The first node on each machine gets the ports of node 1.
-    config::NodeAddress node =
-        DefaultNodeAddress(plan.is_local ? id : ++nodes_per_host[text::Lower(args.hosts[id - 1])]);
+    config::NodeAddress node = dev::DefaultNodeAddress(
+        plan.is_local ? id : ++nodes_per_host[text::Lower(args.hosts[id - 1])]);
     node.id = id;
     node.host = args.hosts.empty() ? node.host : args.hosts[id - 1];
     cluster.nodes.push_back(std::move(node));

@@ -6,8 +6,8 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
-#include "cli/dev/background.h"
 #include "cli/locks/interrupt.h"
+#include "dev/background.h"
 
 namespace cairn::cli {
 namespace {
@@ -25,7 +25,7 @@ std::string ServiceOutputFile(std::size_t index) {
 Status Application::Spawn(const std::vector<std::string>& argv, const std::string& output,
                           Micros deadline, Micros grace,
                           std::optional<SupervisedCommand>* process) const {
-  const storage::FileDescriptor file = OpenLogForAppend(folder_ + output);
+  const storage::FileDescriptor file = dev::OpenLogForAppend(folder_ + output);
   if (!file.valid()) {
     return storage::SystemError("create", folder_ + output, errno);
   }

@@ -10,7 +10,7 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
-#include "cli/dev/background.h"
+#include "dev/background.h"
 
 namespace cairn::cli {
 namespace {
@@ -162,7 +162,7 @@ Status SendMark(bool is_begin) {
     return Status::Ok();
   }
   const std::string mark = MarkFile(folder, is_begin);
-  if (!OpenLogForAppend(mark).valid()) {
+  if (!dev::OpenLogForAppend(mark).valid()) {
     return storage::SystemError("create", mark, errno);
   }
   for (const Micros deadline = system::MonotonicNow() + kMarkTimeout; IsPresent(mark);) {

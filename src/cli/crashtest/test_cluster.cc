@@ -12,11 +12,11 @@
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "cli/crashtest/etcd_forwarder.h"
-#include "cli/dev/dev_file.h"
 #include "client/admin.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
+#include "dev/dev_file.h"
 #include "health/wait_conditions.h"
 
 namespace cairn::cli {
@@ -27,7 +27,7 @@ constexpr Micros kTestNodeTimeout = 60 * kSecond;
 constexpr int kApplicationPortCount = 8;
 
 Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint16_t etcd_port,
-                                             ReservedPorts* ports) {
+                                             dev::ReservedPorts* ports) {
   if (!ports->Reserve(etcd_port)) {
     return Status::Usage(fmt::format(
         "port {} is in use; stop the process that listens there, or choose another --etcd-port",
@@ -38,10 +38,10 @@ Result<config::Cluster> WriteTestClusterFile(const std::string& path, std::uint1
   file.name = "cairn";
   file.allow_faults = true;
   file.insecure = true;  // The application may switch users, and the data is disposable.
-  config::NodeAddress& node = file.nodes.emplace_back(DefaultNodeAddress(kTestNode));
-  CAIRN_RETURN_IF_ERROR(ChooseFreePorts(&node, ports));
+  config::NodeAddress& node = file.nodes.emplace_back(dev::DefaultNodeAddress(kTestNode));
+  CAIRN_RETURN_IF_ERROR(dev::ChooseFreePorts(&node, ports));
   node.etcd_port = etcd_port != 0 ? etcd_port : node.etcd_port;
-  CAIRN_RETURN_IF_ERROR(RewriteDevFile(file, ""));
+  CAIRN_RETURN_IF_ERROR(dev::RewriteDevFile(file, ""));
   return config::LoadCluster(path);
 }
 

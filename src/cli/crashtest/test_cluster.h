@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "cli/crashtest/call_log.h"
-#include "cli/dev/dev_nodes.h"
-#include "cli/dev/reserved_ports.h"
 #include "client/client.h"
+#include "dev/dev_nodes.h"
+#include "dev/reserved_ports.h"
 
 namespace cairn::cli {
 
@@ -51,10 +51,10 @@ class TestCluster {
   void WriteToNodeLog(const std::string& line);
 
   CallLog* const log_;
-  ReservedPorts ports_;
+  dev::ReservedPorts ports_;
   std::mutex node_log_mutex_;
   std::ofstream node_log_;
-  std::optional<DevNodes> nodes_;
+  std::optional<dev::DevNodes> nodes_;
   std::optional<client::Client> client_;
   std::uint32_t watch_ports_ = 0;
 };

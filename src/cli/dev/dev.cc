@@ -18,13 +18,6 @@
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/command.h"
-#include "cli/dev/background.h"
-#include "cli/dev/dev_control.h"
-#include "cli/dev/dev_file.h"
-#include "cli/dev/dev_members.h"
-#include "cli/dev/dev_nodes.h"
-#include "cli/dev/dev_page_server.h"
-#include "cli/dev/dev_setup.h"
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"
 #include "cli/server/log.h"
@@ -32,6 +25,13 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/line_editor.h"
 #include "config/running_dev.h"
+#include "dev/background.h"
+#include "dev/dev_control.h"
+#include "dev/dev_file.h"
+#include "dev/dev_members.h"
+#include "dev/dev_nodes.h"
+#include "dev/dev_page_server.h"
+#include "dev/dev_setup.h"
 #include "health/wait_conditions.h"
 
 namespace cairn::cli {
@@ -136,12 +136,12 @@ std::optional<NodeId> ParseNodeAfter(const std::string& prefix, const std::strin
 
 /// The targets of commands from the prompt, the page and the control socket.
 struct DevCluster {
-  DevNodes* nodes = nullptr;
-  DevMembers* members = nullptr;
+  dev::DevNodes* nodes = nullptr;
+  dev::DevMembers* members = nullptr;
 };
 
 /// Returns the action for a line such as "start 3", or null if the line is another command.
-DevAction ParseSingleNodeAction(const std::string& line, DevCluster cluster) {
+dev::DevAction ParseSingleNodeAction(const std::string& line, DevCluster cluster) {
   const auto without_message = [](const Status& result) {
     return result.ok() ? Result<std::string>("") : result;
   };
@@ -171,21 +171,21 @@ DevAction ParseSingleNodeAction(const std::string& line, DevCluster cluster) {
 }
 
 /// Like ParseSingleNodeAction, but also accepts a list of nodes, as in "kill 1,2" or "kill 1 2".
-DevAction ParseDevAction(const std::string& line, DevCluster cluster) {
+dev::DevAction ParseDevAction(const std::string& line, DevCluster cluster) {
   const std::string command = line.substr(0, line.find(' '));
   const std::string rest = line.substr(command.size());
   const std::string list(text::Trim(rest.substr(0, rest.find('#'))));
   const Result<std::vector<NodeId>> nodes =
-      list == kAllDevNodes ? std::vector<NodeId>() : terminal::ParseNodeIds({list});
-  if (command == kDevPowerOffRequest) {
+      list == dev::kAllDevNodes ? std::vector<NodeId>() : terminal::ParseNodeIds({list});
+  if (command == dev::kDevPowerOffRequest) {
     return [=]() -> Result<std::string> {
-      if (!nodes.ok() || (nodes->empty() && list != kAllDevNodes)) {
+      if (!nodes.ok() || (nodes->empty() && list != dev::kAllDevNodes)) {
         return Status::Usage("name the nodes, as in power-off 1,2 or power-off all");
       }
       return cluster.nodes->PowerOff(nodes.value());
     };
   }
-  if (command == "start" && (list.empty() || list == kAllDevNodes)) {
+  if (command == "start" && (list.empty() || list == dev::kAllDevNodes)) {
     return [=]() -> Result<std::string> {
       CAIRN_RETURN_IF_ERROR(cluster.nodes->StartStopped());
       return std::string();
@@ -199,14 +199,14 @@ DevAction ParseDevAction(const std::string& line, DevCluster cluster) {
     const auto run = [cluster](const std::string& node_line) {
       return ParseSingleNodeAction(node_line, cluster)();
     };
-    return nodes.ok() ? RunForEachNode(command, nodes.value(), run) : nodes.status();
+    return nodes.ok() ? dev::RunForEachNode(command, nodes.value(), run) : nodes.status();
   };
 }
 
 /// Executes a command from kDevPromptHelp. Returns false if the line is no such command.
 bool ExecuteDevCommand(const std::string& line, DevCluster cluster, DevScreen* screen) {
   std::string message;
-  if (const DevAction action = ParseDevAction(line, cluster)) {
+  if (const dev::DevAction action = ParseDevAction(line, cluster)) {
     const Result<std::string> result = action();
     message = result.ok() ? result.value() : result.status().message();
   } else if (const auto node = ParseNodeAfter("", line);
@@ -244,8 +244,8 @@ sigset_t BlockStopSignals() {
 
 /// Calls `stop` and exits at the first signal or when the owner exits, even if the prompt is busy.
 /// A background cluster also stops when its folder is deleted, because no command could reach it.
-void StartShutdownThread(const sigset_t& set, const DevSetup* setup, const OwnerProcess* owner,
-                         std::function<void()> stop) {
+void StartShutdownThread(const sigset_t& set, const dev::DevSetup* setup,
+                         const dev::OwnerProcess* owner, std::function<void()> stop) {
   std::thread([set, setup, owner, stop = std::move(stop)] {
     const timespec interval{.tv_sec = 0, .tv_nsec = 200'000'000};
     while (::sigtimedwait(&set, nullptr, &interval) < 0 &&
@@ -257,17 +257,17 @@ void StartShutdownThread(const sigset_t& set, const DevSetup* setup, const Owner
 }
 
 /// Handles a request from the control socket.
-Result<std::string> HandleDevRequest(const std::string& line, const DevSetup& setup,
+Result<std::string> HandleDevRequest(const std::string& line, const dev::DevSetup& setup,
                                      DevCluster cluster) {
-  if (line == kDevStatusRequest) {
-    const Result<text::Json> status = DevStatusJson(setup, cluster.nodes->RunningPids());
+  if (line == dev::kDevStatusRequest) {
+    const Result<text::Json> status = dev::DevStatusJson(setup, cluster.nodes->RunningPids());
     return status.ok() ? Result<std::string>(text::Dump(status.value())) : status.status();
   }
-  if (line == kDevStopRequest) {
+  if (line == dev::kDevStopRequest) {
     CAIRN_RETURN_IF_ERROR(cluster.nodes->StopAll());
     return std::string();
   }
-  const DevAction action = ParseDevAction(line, cluster);
+  const dev::DevAction action = ParseDevAction(line, cluster);
   return action ? action() : Status::Usage("`cairn dev` has no command " + text::Quote(line));
 }
 
@@ -292,7 +292,7 @@ Result<std::string> HandleDevRequest(const std::string& line, const DevSetup& se
 }
 
 /// Waits until all nodes serve and have the same tip. Fails as soon as a node exits.
-Status AwaitDevNodes(const DevSetup& setup, DevNodes* nodes, client::Client* client,
+Status AwaitDevNodes(const dev::DevSetup& setup, dev::DevNodes* nodes, client::Client* client,
                      Micros timeout) {
   const auto check_alive = [nodes] {
     const std::map<NodeId, std::string> ended = nodes->ExitedNodes();
@@ -309,7 +309,8 @@ Status AwaitDevNodes(const DevSetup& setup, DevNodes* nodes, client::Client* cli
 }
 
 /// Prints the page's address again after the nodes' startup logs.
-void AnnounceDevPage(const DevSetup* setup, DevNodes* nodes, DevScreen* screen, Micros timeout) {
+void AnnounceDevPage(const dev::DevSetup* setup, dev::DevNodes* nodes, DevScreen* screen,
+                     Micros timeout) {
   constexpr std::chrono::milliseconds kLogDrainDelay{300};
   DevConsole console(setup->cluster.path,
                      screen);  // The prompt's client belongs to another thread.
@@ -323,30 +324,30 @@ void AnnounceDevPage(const DevSetup* setup, DevNodes* nodes, DevScreen* screen, 
 
 /// Runs the cluster until the process exits. Returns only if the start fails. `notifier` is null in
 /// the foreground.
-Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* owner,
-                StartupNotifier* notifier) {
+Status ServeDev(const dev::DevOptions& options, dev::DevSetup* setup,
+                const dev::OwnerProcess* owner, dev::StartupNotifier* notifier) {
   std::signal(SIGPIPE, SIG_IGN);
   const sigset_t signals = BlockStopSignals();  // Before any thread starts.
   // In the background, standard output already goes to the log.
   DevScreen screen(
       Shell::CommandNames(),
-      setup->background ? storage::FileDescriptor() : OpenLogForAppend(setup->log_path()),
+      setup->background ? storage::FileDescriptor() : dev::OpenLogForAppend(setup->log_path()),
       options.verbose);
   DevConsole console(setup->cluster.path, &screen);
   CAIRN_RETURN_IF_ERROR(console.OpenIfChanged());
-  DevPower power(setup->folder);
-  DevNodes nodes(
+  dev::DevPower power(setup->folder);
+  dev::DevNodes nodes(
       setup->cluster.path,
       {config::kDevPortVariable + ("=" + std::to_string(setup->port)),
        config::kDevListenVariable + ("=" + setup->listen)},
       [&screen](NodeId node, const std::string& line) { screen.PrintNodeLine(node, line); },
       &power);
   const auto print_line = [&screen](const std::string& line) { screen.Print(line + "\n"); };
-  DevMembers members([setup] { return OpenDevClient(setup->cluster.path); }, &nodes, &setup->ports,
-                     print_line);
+  dev::DevMembers members([setup] { return OpenDevClient(setup->cluster.path); }, &nodes,
+                          &setup->ports, print_line);
   const DevCluster cluster{&nodes, &members};
   const Status control_status =
-      StartDevControlServer(setup->folder, [setup, cluster](const std::string& line) {
+      dev::StartDevControlServer(setup->folder, [setup, cluster](const std::string& line) {
         return HandleDevRequest(line, *setup, cluster);
       });
   if (!control_status.ok() && notifier != nullptr) {
@@ -357,17 +358,18 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
       (void)nodes.StopAll(SIGKILL);  // Leave the path alone: a new cluster may be using it.
     } else {
       (void)nodes.StopAll();  // The log has each node's errors.
-      RemoveDevSocket(setup->folder);
+      dev::RemoveDevSocket(setup->folder);
       power.RemoveJournals();
     }
     setup->registration->Withdraw();
     terminal::RestoreTerminal();
   };
   StartShutdownThread(signals, setup, owner, stop);
-  DevPageServer page(
+  dev::DevPageServer page(
       setup, &power, [cluster](const std::string& line) { return ParseDevAction(line, cluster); },
       print_line);
-  screen.Print(DevSetupText(*setup) + (control_status.ok() ? "" : control_status.message() + "\n"));
+  screen.Print(dev::DevSetupText(*setup) +
+               (control_status.ok() ? "" : control_status.message() + "\n"));
   if (screen.is_brief()) {
     print_line("The whole log is in " + setup->log_path() + ", and --verbose shows it here.");
   }
@@ -377,7 +379,7 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
   if (notifier != nullptr) {
     const Status ready = AwaitDevNodes(*setup, &nodes, console.client(), options.timeout);
     const std::string banner =
-        options.json ? text::Dump(DevSetupJson(*setup)) + "\n" : DevSetupText(*setup);
+        options.json ? text::Dump(dev::DevSetupJson(*setup)) + "\n" : dev::DevSetupText(*setup);
     if (!ready.ok() || !notifier->NotifyReady(banner)) {
       stop();
       notifier->FailAndExit(ready.ok() ? Status::Other("the start was interrupted") : ready);
@@ -389,28 +391,28 @@ Status ServeDev(const DevOptions& options, DevSetup* setup, const OwnerProcess* 
 }
 
 /// Returns only if the start fails.
-Status SetUpAndServeDev(const DevOptions& options, StartupNotifier* notifier) {
-  const OwnerProcess owner(options.owner);
+Status SetUpAndServeDev(const dev::DevOptions& options, dev::StartupNotifier* notifier) {
+  const dev::OwnerProcess owner(options.owner);
   if (owner.HasExited()) {
     return Status::Usage("there is no process " + std::to_string(options.owner) +
                          "; give --owner the id of a running process, such as $$ in a shell");
   }
-  DevSetup setup;
-  CAIRN_RETURN_IF_ERROR(PrepareDevSetup(options, &setup));
+  dev::DevSetup setup;
+  CAIRN_RETURN_IF_ERROR(dev::PrepareDevSetup(options, &setup));
   if (notifier != nullptr) {
-    CAIRN_RETURN_IF_ERROR(RedirectOutputTo(setup.log_path()));
+    CAIRN_RETURN_IF_ERROR(dev::RedirectOutputTo(setup.log_path()));
   }
   return ServeDev(options, &setup, &owner, notifier);
 }
 
 }  // namespace
 
-int RunDev(const DevOptions& options, const Streams& streams) {
+int RunDev(const dev::DevOptions& options, const Streams& streams) {
   if (!options.background) {
     return ReportError(streams, false, "dev", SetUpAndServeDev(options, nullptr));
   }
-  const Result<std::string> started = RunInBackground(
-      [&options](StartupNotifier* notifier) { return SetUpAndServeDev(options, notifier); });
+  const Result<std::string> started = dev::RunInBackground(
+      [&options](dev::StartupNotifier* notifier) { return SetUpAndServeDev(options, notifier); });
   if (!started.ok()) {
     return ReportError(streams, options.json, "dev", started.status());
   }

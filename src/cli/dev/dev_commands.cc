@@ -19,11 +19,11 @@
 #include "base/common/return_if_error.h"
 #include "cli/command.h"
 #include "cli/dev/dev.h"
-#include "cli/dev/dev_control.h"
 #include "cli/render/render.h"
 #include "cli/server/log.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
+#include "dev/dev_control.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
@@ -38,7 +38,7 @@ struct DevSubcommand {
 constexpr std::array kDevSubcommands = {
     DevSubcommand{"kill", "Kill nodes of a running `cairn dev`, as kill -9 does", "the nodes",
                   true},
-    DevSubcommand{kDevPowerOffRequest, "Kill nodes, and discard what they have not synced",
+    DevSubcommand{dev::kDevPowerOffRequest, "Kill nodes, and discard what they have not synced",
                   "the nodes, or `all`", true},
     DevSubcommand{"start", "Start nodes of a running `cairn dev` again",
                   "the nodes (default: all that are stopped)", false},
@@ -46,8 +46,8 @@ constexpr std::array kDevSubcommands = {
                   "the nodes (default: all, and `cairn dev` itself)", false},
     DevSubcommand{"restart", "Stop nodes cleanly, and start them again", "the nodes (default: all)",
                   false},
-    DevSubcommand{kDevStatusRequest, "Show which nodes run, and the address of the page", nullptr,
-                  false},
+    DevSubcommand{dev::kDevStatusRequest, "Show which nodes run, and the address of the page",
+                  nullptr, false},
     DevSubcommand{"logs", "Print the log of the nodes", "the nodes (default: all)", false},
     DevSubcommand{"damage", "Kill a node, flip a bit in its ledger, and start it again",
                   "the nodes", true},
@@ -81,13 +81,13 @@ Result<std::string> FindDevLog(const DevSubcommandArgs& args, const std::string&
   const Result<std::string> folder = FindDevFolder(args, directory);
   if (!directory.empty() || config::IsClusterFileExplicit(args.config) ||
       (folder.status().code() != Code::kUnavailable && !config::FindRunningDevs(".").empty())) {
-    return folder.ok() ? Result<std::string>(folder.value() + kDevLog) : folder.status();
+    return folder.ok() ? Result<std::string>(folder.value() + dev::kDevLog) : folder.status();
   }
   std::error_code error;
   for (const std::string& candidate :
        {std::string(config::kDevFolder), folder.ok() ? folder.value() : ""}) {
-    if (!candidate.empty() && std::filesystem::exists(candidate + kDevLog, error)) {
-      return candidate + kDevLog;
+    if (!candidate.empty() && std::filesystem::exists(candidate + dev::kDevLog, error)) {
+      return candidate + dev::kDevLog;
     }
   }
   return Status::Unavailable("no `cairn dev` is running, and there is no log in " +
@@ -136,12 +136,13 @@ Result<std::string> SendDevRequests(const std::string& command, const DevSubcomm
                                     const std::string& directory) {
   const Result<std::string> folder = FindDevFolder(args, directory);
   CAIRN_RETURN_IF_ERROR(folder.status());
-  if (command == kDevPowerOffRequest) {
+  if (command == dev::kDevPowerOffRequest) {
     const std::string list = fmt::to_string(fmt::join(args.nodes, ","));
-    return SendDevRequest(folder.value(), command + " " + (list.empty() ? kAllDevNodes : list));
+    return dev::SendDevRequest(folder.value(),
+                               command + " " + (list.empty() ? dev::kAllDevNodes : list));
   }
-  return RunForEachNode(command, args.nodes, [&folder](const std::string& request) {
-    return SendDevRequest(folder.value(), request);
+  return dev::RunForEachNode(command, args.nodes, [&folder](const std::string& request) {
+    return dev::SendDevRequest(folder.value(), request);
   });
 }
 
@@ -150,9 +151,9 @@ int PrintDevReply(const std::string& name, bool json, const Result<std::string>&
   if (!result.ok()) {
     return ReportError(streams, json, name, result.status());
   }
-  if (name == std::string("dev ") + kDevStatusRequest) {
+  if (name == std::string("dev ") + dev::kDevStatusRequest) {
     *streams.out << (json ? result.value() + "\n"
-                          : DevStatusText(text::Json::parse(result.value())));
+                          : dev::DevStatusText(text::Json::parse(result.value())));
   } else if (json) {
     text::Json reply = OperationJson({name, {}, {}}, {}, false);
     reply["message"] = result.value();
@@ -163,14 +164,14 @@ int PrintDevReply(const std::string& name, bool json, const Result<std::string>&
   return FinishOutput(streams, Code::kOk);
 }
 
-void AddDevSubcommands(CLI::App* dev, const std::shared_ptr<DevOptions>& options, int* exit_code,
-                       const Streams& streams) {
+void AddDevSubcommands(CLI::App* dev, const std::shared_ptr<dev::DevOptions>& options,
+                       int* exit_code, const Streams& streams) {
   const auto args = std::make_shared<DevSubcommandArgs>();
   for (const DevSubcommand& spec : kDevSubcommands) {
     CLI::App* subcommand = dev->add_subcommand(spec.name, spec.description);
     if (spec.nodes_help != nullptr) {
       const bool takes_all =
-          spec.name == std::string(kDevPowerOffRequest) || spec.name == std::string("start");
+          spec.name == std::string(dev::kDevPowerOffRequest) || spec.name == std::string("start");
       AddNodes(subcommand, "N", &args->nodes, spec.nodes_help, takes_all)
           ->required(spec.needs_nodes);
     }
@@ -192,7 +193,7 @@ void AddDevSubcommands(CLI::App* dev, const std::shared_ptr<DevOptions>& options
 }  // namespace
 
 void AddDev(CLI::App* app, int* exit_code, const Streams& streams) {
-  const auto options = std::make_shared<DevOptions>();
+  const auto options = std::make_shared<dev::DevOptions>();
   CLI::App* dev = app->add_subcommand(
       "dev", "Run a whole cluster on this machine, with a page to watch and break it");
   dev->require_subcommand(0, 1);

@@ -1,4 +1,4 @@
-// Calls a node through `cairn dev` (cli/dev/dev_relay.h), which relays HTTP/1.0 in both directions.
+// Calls a node through `cairn dev` (dev/dev_relay.h), which relays HTTP/1.0 in both directions.
 
 const HEAD_END = '\r\n\r\n';
 

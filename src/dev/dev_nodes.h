@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "base/common/status.h"
-#include "cli/dev/dev_power.h"
 #include "config/cluster.h"
+#include "dev/dev_power.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 class DevNodes {
  public:
@@ -82,4 +82,4 @@ class DevNodes {
   bool is_stopping_ = false;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

@@ -1,4 +1,4 @@
-#include "cli/dev/dev_members.h"
+#include "dev/dev_members.h"
 
 #include <csignal>
 #include <filesystem>
@@ -9,12 +9,12 @@
 #include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/system/clock.h"
-#include "cli/dev/dev_file.h"
 #include "client/admin.h"
 #include "config/members_file.h"
+#include "dev/dev_file.h"
 #include "health/summary.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr Micros kDevChangeTimeout = 30 * kSecond;
@@ -159,4 +159,4 @@ client::MemberChangeResult DevMembers::RequestAndWait(
   return outcome;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

@@ -8,11 +8,11 @@
 #include <string>
 
 #include "base/common/status.h"
-#include "cli/dev/dev_nodes.h"
-#include "cli/dev/reserved_ports.h"
 #include "client/member_change.h"
+#include "dev/dev_nodes.h"
+#include "dev/reserved_ports.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Thread-safe. A change returns a message for the user once it is complete. It fails if it is
 /// rejected, if it takes more than 30 s, or if another change is in progress.
@@ -51,4 +51,4 @@ class DevMembers {
   std::mutex change_mutex_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

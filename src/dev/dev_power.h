@@ -9,7 +9,7 @@
 #include "base/common/status.h"
 #include "config/cluster.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Returns the newest modification time in the directory.
 [[nodiscard]] std::filesystem::file_time_type LastChangeIn(const std::string& directory);
@@ -44,4 +44,4 @@ class DevPower {
   std::map<NodeId, Disk> disks_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

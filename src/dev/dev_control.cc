@@ -1,4 +1,4 @@
-#include "cli/dev/dev_control.h"
+#include "dev/dev_control.h"
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -15,7 +15,7 @@
 
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr char kDevSocket[] = "/dev.sock";
@@ -155,4 +155,4 @@ Result<std::string> RunForEachNode(
   return errors.ok() ? Result<std::string>(lines) : errors;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

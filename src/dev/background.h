@@ -7,7 +7,7 @@
 #include "base/common/status.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Sends a single message from the background process to its waiting parent.
 class StartupNotifier {
@@ -47,4 +47,4 @@ class OwnerProcess {
   const storage::FileDescriptor stat_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

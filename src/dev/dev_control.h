@@ -10,7 +10,7 @@
 #include "base/common/status.h"
 #include "base/common/types.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Stops all nodes and `cairn dev` itself. There is no reply; the connection closes at the exit.
 inline constexpr char kDevStopRequest[] = "stop";
@@ -38,4 +38,4 @@ Result<std::string> RunForEachNode(
     const std::string& command, const std::vector<NodeId>& nodes,
     const std::function<Result<std::string>(const std::string& request)>& run);
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

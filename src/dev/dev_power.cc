@@ -1,4 +1,4 @@
-#include "cli/dev/dev_power.h"
+#include "dev/dev_power.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 #include "base/text/text.h"
 #include "node/faults/sync_journal.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr std::size_t kMaxNamedLosses = 2;
@@ -121,4 +121,4 @@ void DevPower::RemoveJournals() {
   std::filesystem::remove_all(journals_, ignored);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

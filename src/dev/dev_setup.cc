@@ -1,4 +1,4 @@
-#include "cli/dev/dev_setup.h"
+#include "dev/dev_setup.h"
 
 #include <unistd.h>
 
@@ -8,15 +8,15 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
-#include "cli/dev/dev_file.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/host.h"
+#include "dev/dev_file.h"
 #include "node/start/resource_checks.h"
 #include "offline/new_cluster_text.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr std::uint16_t kDevPagePort = 8000;
@@ -169,4 +169,4 @@ std::string DevStatusText(const text::Json& status) {
          status.value("cluster_file", "") + ".\n`cairn status` shows the leader and the chain.\n";
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

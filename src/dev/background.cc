@@ -1,4 +1,4 @@
-#include "cli/dev/background.h"
+#include "dev/background.h"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -14,7 +14,7 @@
 #include "base/system/file.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr std::size_t kMaxStartupMessageBytes = 64 * 1024;
@@ -108,4 +108,4 @@ Status RedirectOutputTo(const std::string& path) {
              : storage::SystemError("write", path, errno);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

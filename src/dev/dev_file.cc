@@ -1,4 +1,4 @@
-#include "cli/dev/dev_file.h"
+#include "dev/dev_file.h"
 
 #include <sys/stat.h>
 
@@ -13,7 +13,7 @@
 #include "config/find_cluster_file.h"
 #include "config/members_file.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr NodeId kBasePeerPort = 5100;
@@ -156,4 +156,4 @@ Result<config::NodeAddress> ChooseDevNodeAddress(const config::Cluster& file, No
   return chosen.ok() ? Result<config::NodeAddress>(address) : chosen;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/dev/dev_power.h"
-#include "cli/dev/dev_relay.h"
-#include "cli/dev/dev_setup.h"
+#include "dev/dev_power.h"
+#include "dev/dev_relay.h"
+#include "dev/dev_setup.h"
 #include "net/http/server.h"
 #include "node/ports/http/access_control.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// A parsed command such as "start 3". Returns a message for the user, which may be empty.
 using DevAction = std::function<Result<std::string>()>;
@@ -50,4 +50,4 @@ class DevPageServer {
   net::http::Server server_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

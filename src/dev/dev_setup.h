@@ -9,11 +9,11 @@
 
 #include "base/common/types.h"
 #include "base/text/json.h"
-#include "cli/dev/reserved_ports.h"
 #include "config/cluster.h"
 #include "config/running_dev.h"
+#include "dev/reserved_ports.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 inline constexpr char kDevLog[] = "/dev.log";
 
@@ -65,4 +65,4 @@ Status PrepareDevSetup(const DevOptions& options, DevSetup* setup);
 /// Formats the result of DevStatusJson as lines of text.
 [[nodiscard]] std::string DevStatusText(const text::Json& status);
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

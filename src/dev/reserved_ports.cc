@@ -1,4 +1,4 @@
-#include "cli/dev/reserved_ports.h"
+#include "dev/reserved_ports.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <utility>
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 storage::FileDescriptor NewPortSocket() {
@@ -53,4 +53,4 @@ bool ReservedPorts::Reserve(std::uint16_t port) {
   return true;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

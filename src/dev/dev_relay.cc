@@ -1,4 +1,4 @@
-#include "cli/dev/dev_relay.h"
+#include "dev/dev_relay.h"
 
 #include <sys/socket.h>
 
@@ -14,7 +14,7 @@
 #include "net/wire/tcp.h"
 #include "node/ports/http/parameters.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr std::size_t kMaxRelayedCalls = 256;
@@ -101,4 +101,4 @@ void DevRelay::Advance(const CallId& id) {
   call.socket.Wait(call.unsent.empty() ? For::kRead : For::kWrite, again);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

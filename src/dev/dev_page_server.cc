@@ -1,4 +1,4 @@
-#include "cli/dev/dev_page_server.h"
+#include "dev/dev_page_server.h"
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -20,7 +20,7 @@
 #include "node/ports/http/page.h"
 #include "node/ports/http/parameters.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 constexpr unsigned kDevInspectTimeoutSeconds = 30;
@@ -198,4 +198,4 @@ void DevPageServer::ServeDisk(const net::http::ExchangePtr& exchange) {
   }).detach();
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

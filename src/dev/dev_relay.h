@@ -14,7 +14,7 @@
 #include "net/http/loop.h"
 #include "net/wire/host_lookup.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Must be used only on the loop's thread.
 class DevRelay {
@@ -45,4 +45,4 @@ class DevRelay {
   std::map<std::pair<std::string, std::uint16_t>, net::HostLookup> lookups_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

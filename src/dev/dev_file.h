@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "base/common/status.h"
-#include "cli/dev/reserved_ports.h"
 #include "config/cluster.h"
 #include "config/running_dev.h"
+#include "dev/reserved_ports.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 /// Returns the node's loopback address with the default ports, which data/cluster.toml also uses.
 [[nodiscard]] config::NodeAddress DefaultNodeAddress(NodeId node);
@@ -36,4 +36,4 @@ Status ChooseFreePorts(config::NodeAddress* node, ReservedPorts* ports);
 [[nodiscard]] Result<config::NodeAddress> ChooseDevNodeAddress(const config::Cluster& file,
                                                                NodeId node, ReservedPorts* ports);
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

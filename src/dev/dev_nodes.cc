@@ -1,4 +1,4 @@
-#include "cli/dev/dev_nodes.h"
+#include "dev/dev_nodes.h"
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -23,7 +23,7 @@
 #include "config/running_dev.h"
 #include "node/observe/log_emphasis.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 namespace {
 
 namespace fs = std::filesystem;
@@ -361,4 +361,4 @@ Result<std::string> DevNodes::PowerOff(std::vector<NodeId> nodes) {
   return code == Code::kOk ? Result<std::string>(lines) : Status(code, lines);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev

@@ -9,7 +9,7 @@
 #include "base/common/status.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::dev {
 
 class ReservedPorts {
  public:
@@ -22,4 +22,4 @@ class ReservedPorts {
   std::vector<storage::FileDescriptor> sockets_;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::dev
