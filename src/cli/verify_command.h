@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/common/status.h"
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

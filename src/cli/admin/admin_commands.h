@@ -8,8 +8,8 @@
 
 #include "api/permission.h"
 #include "base/common/types.h"
-#include "cli/command.h"
-#include "cli/streams.h"
+#include "cli/common/command.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

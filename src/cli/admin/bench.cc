@@ -18,7 +18,7 @@
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/admin/write_record.h"
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
 #include "cli/load/report.h"
 #include "cli/locks/interrupt.h"
 #include "client/membership_view.h"

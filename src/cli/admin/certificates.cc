@@ -7,7 +7,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "config/cluster.h"
 #include "config/issue_certificates.h"
 

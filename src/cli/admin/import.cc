@@ -16,7 +16,7 @@
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "config/cluster.h"
 #include "config/members_file.h"
 #include "offline/import_input.h"

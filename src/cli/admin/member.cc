@@ -11,7 +11,7 @@
 
 #include "base/common/return_if_error.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/admin/command_outcome.h"
+#include "cli/common/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/members_text.h"
 #include "client/member_change.h"

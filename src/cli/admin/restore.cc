@@ -16,7 +16,7 @@
 #include "base/text/time_input.h"
 #include "cli/admin/admin_commands.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/render/render.h"
 #include "config/cluster.h"

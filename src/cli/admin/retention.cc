@@ -15,7 +15,7 @@
 #include "base/text/lines.h"
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/admin/command_outcome.h"
+#include "cli/common/command_outcome.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/retention_text.h"
 #include "client/admin.h"

@@ -14,7 +14,7 @@
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/admin/trace_recording.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/locks/interrupt.h"
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"

@@ -8,7 +8,7 @@
 
 #include "api/call.h"
 #include "base/text/json.h"
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cairn::cli {
 

@@ -4,7 +4,7 @@
 
 #include "base/common/return_if_error.h"
 #include "cli/admin/admin_commands.h"
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
 #include "health/wait_conditions.h"
 
 namespace cairn::cli {

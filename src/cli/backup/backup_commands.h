@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/proofs/proof_file.h"
 
 namespace cairn::cli {

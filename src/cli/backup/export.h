@@ -1,8 +1,8 @@
 #pragma once
 // `cairn export`: prints one revision's keys and leases as JSON lines (docs/reference/backups.md).
 
-#include "cli/command.h"
-#include "cli/invocation.h"
+#include "cli/common/command.h"
+#include "cli/common/invocation.h"
 
 namespace cairn::cli {
 

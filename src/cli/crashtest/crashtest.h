@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "cli/common/streams.h"
 #include "cli/crashtest/run_driver.h"
-#include "cli/streams.h"
 
 namespace cairn::cli {
 

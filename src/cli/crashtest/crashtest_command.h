@@ -1,7 +1,7 @@
 #pragma once
 // Registers `cairn crashtest` and its options.
 
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cairn::cli {
 

@@ -6,7 +6,7 @@
 // and any line after a condition, runs only if all earlier lines have succeeded. All other lines may
 // run in any order. The first line that fails ends the batch.
 
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 #include "client/client.h"
 
 namespace cairn::cli {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
 
 namespace cairn::cli {
 

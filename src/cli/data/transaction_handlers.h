@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/transaction.h"
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
 
 namespace cairn::cli {
 

@@ -17,7 +17,7 @@
 
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"
 #include "cli/server/log.h"

@@ -2,7 +2,7 @@
 // Implements `cairn dev`, which runs a local cluster with a web page, either in a terminal with a
 // prompt or in the background.
 
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 #include "dev/dev_setup.h"
 
 namespace cairn::cli {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/common/return_if_error.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/dev/dev.h"
 #include "cli/render/render.h"
 #include "cli/server/log.h"

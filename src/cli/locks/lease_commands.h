@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cairn::cli {
 

@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/proofs/proof_file.h"
 
 namespace cairn::cli {

@@ -22,7 +22,7 @@
 #include "base/system/redact_path.h"
 #include "base/text/input_error.h"
 #include "base/text/text.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/statement_text.h"
 #include "cli/proofs/verdict_text.h"

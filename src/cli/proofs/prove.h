@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/common/streams.h"
 #include "cli/proofs/proof_file.h"
-#include "cli/streams.h"
 #include "core/chain/demands.h"
 
 namespace cairn::cli {

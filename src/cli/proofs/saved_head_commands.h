@@ -4,7 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

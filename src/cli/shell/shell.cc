@@ -13,13 +13,13 @@
 #include "base/text/input_error.h"
 #include "base/text/nearest.h"
 #include "base/text/text.h"
-#include "cli/client_commands.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/help_command.h"
+#include "cli/common/parser.h"
 #include "cli/data/key_handlers.h"
-#include "cli/help/help.h"
-#include "cli/parser.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/transaction_text.h"
+#include "cli/shell/client_commands.h"
 #include "cli/terminal/line_editor.h"
 
 namespace cairn::cli {

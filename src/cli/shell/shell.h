@@ -11,9 +11,9 @@
 
 #include "base/text/json.h"
 #include "base/text/lines.h"
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
+#include "cli/common/streams.h"
 #include "cli/render/render.h"
-#include "cli/streams.h"
 #include "cli/terminal/command_line.h"
 #include "client/client.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/common/streams.h"
 #include "cli/help/command_doc.h"
-#include "cli/streams.h"
 
 namespace cairn::cli {
 

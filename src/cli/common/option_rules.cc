@@ -1,4 +1,4 @@
-#include "cli/option_rules.h"
+#include "cli/common/option_rules.h"
 
 #include <algorithm>
 #include <charconv>

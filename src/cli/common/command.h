@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/invocation.h"
-#include "cli/option_rules.h"
-#include "cli/streams.h"
+#include "cli/common/invocation.h"
+#include "cli/common/option_rules.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

@@ -1,4 +1,4 @@
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 
 #include <poll.h>
 #include <unistd.h>
@@ -12,7 +12,7 @@
 #include "base/system/file.h"
 #include "base/system/setting.h"
 #include "base/text/text.h"
-#include "cli/option_rules.h"
+#include "cli/common/option_rules.h"
 #include "cli/render/entry_text.h"
 #include "cli/render/render.h"
 #include "client/link/cluster_pin.h"

@@ -1,4 +1,4 @@
-#include "cli/client_commands.h"
+#include "cli/shell/client_commands.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/invocation.h"
+#include "cli/common/invocation.h"
 
 #include <ostream>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cli/client_commands.h"
+#include "cli/shell/client_commands.h"
 
 #include <memory>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "cli/admin/bench.h"
 #include "cli/admin/trace.h"
 #include "cli/backup/backup_commands.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/crashtest/crashtest_command.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_commands.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/streams.h"
+#include "cli/common/streams.h"
 
 namespace cairn::cli {
 

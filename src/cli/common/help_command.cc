@@ -1,15 +1,15 @@
-#include "cli/help/help.h"
+#include "cli/common/help_command.h"
 
 #include <filesystem>
 #include <memory>
 #include <system_error>
 
 #include "base/common/return_if_error.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/usage.h"
 #include "cli/help/completion.h"
 #include "cli/help/help_text.h"
 #include "cli/help/man_pages.h"
-#include "cli/usage.h"
 #include "offline/output_file.h"
 
 namespace cairn::cli {

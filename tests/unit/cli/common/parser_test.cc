@@ -1,4 +1,4 @@
-#include "cli/parser.h"
+#include "cli/common/parser.h"
 
 #include <gtest/gtest.h>
 

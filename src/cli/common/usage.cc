@@ -1,4 +1,4 @@
-#include "cli/usage.h"
+#include "cli/common/usage.h"
 
 #include <algorithm>
 #include <cstdlib>

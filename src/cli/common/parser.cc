@@ -1,7 +1,7 @@
-#include "cli/parser.h"
+#include "cli/common/parser.h"
 
-#include "cli/option_rules.h"
-#include "cli/usage.h"
+#include "cli/common/option_rules.h"
+#include "cli/common/usage.h"
 
 namespace cairn::cli {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "cli/admin/command_outcome.h"
+#include "cli/common/command_outcome.h"
+#include "cli/common/streams.h"
 #include "cli/render/render.h"
-#include "cli/streams.h"
 #include "client/client.h"
 
 namespace cairn::cli {
