@@ -1,10 +1,7 @@
 #include "node/service/access_control.h"
 
-#include <algorithm>
-
 #include "api/operation.h"
-#include "base/common/coding.h"
-#include "core/chain/sha256.h"
+#include "node/ports/session_id.h"
 
 namespace cairn::node {
 
@@ -44,10 +41,10 @@ Status AccessControl::Authorize(engine::InboundCall* call) {
     // A replay shows all clients' writes.
     trace->kinds &= caller.is_limited() ? ~api::kTraceReplay : ~0U;
   } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
-    receipt->client = SessionOf(caller.author, receipt->client);
+    receipt->client = ports::SessionOf(caller.author, receipt->client);
   } else if (write != nullptr) {
     write->request.author = caller.author;
-    write->request.client = SessionOf(caller.author, write->request.client);
+    write->request.client = ports::SessionOf(caller.author, write->request.client);
     write->request.own_leases = caller.is_limited() && api::RefersToLease(write->request);
   } else if (lease != nullptr && caller.is_limited()) {
     lease->owner = caller.author;
@@ -67,17 +64,6 @@ void AccessControl::TranslateAnswer(const engine::ReturnAddress& to, api::Answer
   } else if (to.unconditional_op && !api::IsTransaction(*to.unconditional_op)) {
     answer->value.clear();
   }
-}
-
-ClientId SessionOf(const Author& author, ClientId client) {
-  if (author.IsNone()) {
-    return client;
-  }
-  Writer id;
-  id.U64(client);
-  const Hash hash = chain::Sha256({ViewOf(author.bytes), id.bytes()});
-  Reader reader({reinterpret_cast<const char*>(hash.bytes.data()), hash.bytes.size()});
-  return std::max<ClientId>(1, reader.U64());
 }
 
 }  // namespace cairn::node

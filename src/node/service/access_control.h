@@ -30,9 +30,4 @@ class AccessControl {
   std::uint64_t denied_ = 0;
 };
 
-/// Returns the session ID that the cluster uses for `client`: a hash of author and client ID, or
-/// `client` itself if there is no author. Locking out another author by taking its session ID first
-/// thus needs 2^64 tries. An existing session belongs to its author anyway (core/kv/sessions.h).
-[[nodiscard]] ClientId SessionOf(const Author& author, ClientId client);
-
 }  // namespace cairn::node
