@@ -6,9 +6,9 @@
 
 What is checked:
   top level  it has the folders and files of the specification, docs/, and dot-files
-  layers     includes point down only, between folders and between files (no rings); a package is
-             used in its one place only; the pure folders know no clock, thread, socket, disk, log
-             or randomness
+  layers     includes point down only, between folders and between files (no rings); no two
+             sibling folders include each other; a package is used in its one place only; the pure
+             folders know no clock, thread, socket, disk, log or randomness
   outputs    commands create and replace files only through src/offline/output_file.h
   files      a file of more than 600 lines gets a warning
   tests      each planted bug fits the code, and pages name only tests that exist
@@ -31,7 +31,8 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 # too, with "." for its own files. An include points down; folders of one rank can't include each
 # other. A file belongs to the deepest folder that is named here.
 LAYERS = (
-    {"src/cli": (".", "server", "load render", "terminal")},
+    {"src/cli": (".", "dev", "shell", "admin crashtest data", "backup", "locks proofs", "common server",
+                 "help load render", "terminal")},
     {"src/dev": (".",)},
     {"src/offline": (".",), "src/health": (".",)},
     {"src/node": ("start", ".", "ports")},
@@ -48,6 +49,9 @@ LAYERS = (
 RANKS = {f"{top}/{name}".removesuffix("/."): (layer, top, rank)
           for layer, tops in enumerate(LAYERS) for top, ranks in tops.items()
           for rank, names in enumerate(ranks) for name in names.split()}
+
+# Sibling folders that still include each other. Add none.
+MUTUAL_FOLDERS = (("src/core/replica/proofs", "src/core/replica/members"),)
 
 # Pure code includes only pure code.
 PURE = ("src/formats/", "src/core/", "src/api/", "src/base/common/", "src/base/text/")
@@ -78,8 +82,9 @@ PACKAGES = (
     ("nghttp2", re.compile(r"nghttp2/"), ("src/net/http/http2.cc",), None),
     ("toml++", re.compile(r"toml(\+\+|plusplus)?[/.]"), ("src/config",), None),
     ("libedit", re.compile(r"histedit\.h|editline/"), ("src/cli/terminal",), 1),
-    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/node/start", "src/cli/server", "src/cli"), None),
-    ("CLI11", re.compile(r"CLI/"), ("src/cli",), None),
+    ("spdlog", re.compile(r"spdlog/"), ("src/node", "src/node/start", "src/cli/server"), None),
+    ("CLI11", re.compile(r"CLI/"), ("src/cli", *(f"src/cli/{name}" for name in (
+        "dev shell admin crashtest data backup locks proofs common help".split()))), None),
     ("nlohmann-json", re.compile(r"nlohmann/"), ("src/base/text",), 1),
 )
 
@@ -241,6 +246,22 @@ def check_rings(root):
         yield *graph[ring[-2]][ring[-1]], f"this include closes a ring of files: {' -> '.join(ring)}"
 
 
+def check_siblings(root):
+    """Two subfolders of one folder don't include each other, even if LAYERS gives them no rank."""
+    first_include = {}
+    for path in files_below(root, ("src", "storage"), SOURCES):
+        for number, quoted, include in includes_of(root, path):
+            if quoted and target_of(include):
+                ours, theirs = (pathlib.PurePath(file).parents[::-1] for file in (path, source_of(include)))
+                pair = next((pair for pair in zip(ours, theirs) if pair[0] != pair[1]), None)
+                if pair and folder_of(path) == target_of(include):
+                    first_include.setdefault(pair, (path, number))
+    for (one, other), place in first_include.items():
+        if one > other and (other, one) in first_include and (str(one), str(other)) not in MUTUAL_FOLDERS:
+            path, number = first_include[other, one]
+            yield *place, f"{one} and {other} include each other: see also {path}:{number}"
+
+
 def check_mutants(root):
     """A planted bug (scripts/mutants.sh) changes the code as it is."""
     for path in files_below(root, ("tests/sim/mutants",), (".patch",)):
@@ -286,8 +307,8 @@ def check_top_level(root):
             yield name, 1, f"the top level has only {', '.join(TOP_LEVEL)} and dot-files: move this"
 
 
-CHECKS = (check_includes, check_rings, check_outputs, check_mutants, check_named_tests,
-          check_top_level)
+CHECKS = (check_includes, check_rings, check_siblings, check_outputs, check_mutants,
+          check_named_tests, check_top_level)
 
 
 def breaches_of(root):
