@@ -13,6 +13,7 @@
 #include "cli/data/key_handlers.h"
 #include "cli/data/transaction_handlers.h"
 #include "cli/proofs/proof_commands.h"
+#include "cli/proofs/proven_read.h"
 #include "cli/render/safe_output.h"
 
 namespace cairn::cli {

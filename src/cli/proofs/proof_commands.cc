@@ -2,22 +2,16 @@
 
 #include <charconv>
 #include <ostream>
-#include <set>
 #include <system_error>
 #include <utility>
 
-#include "api/operation.h"
-#include "base/common/limits.h"
-#include "base/common/return_if_error.h"
 #include "base/text/text.h"
 #include "cli/proofs/archived_receipt.h"
+#include "cli/proofs/cluster_key.h"
 #include "cli/proofs/proof_file.h"
 #include "cli/proofs/saved_head_commands.h"
-#include "cli/render/entry_text.h"
-#include "client/admin.h"
 #include "client/proof_client.h"
 #include "core/chain/disclosure.h"
-#include "core/chain/head.h"
 
 namespace cairn::cli {
 namespace {
@@ -34,42 +28,6 @@ Result<api::ReceiptCall> ParseChainPosition(const std::string& what) {
              ? Result<api::ReceiptCall>(call)
              : Status::Usage(text::Quote(what) +
                              " is not a position in the chain: write SLOT or SLOT:INDEX");
-}
-
-std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
-  std::string text;
-  std::string names;
-  for (const auto& [node, signer] : signers) {
-    const chain::Verifier log{cluster_key, chain::SignatureType::kPlain, signer.key};
-    text += "log " + log.Format() + "\n";
-  }
-  for (const auto& [node, signer] : signers) {
-    const std::string name = "node" + std::to_string(node);
-    text += "witness " + name + " " + chain::MakeVerifier(cluster_key, node, signer.key).Format() +
-            "\n";
-    names += " " + name;
-  }
-  return text + "group majority " + std::to_string(QuorumOf(signers.size())) + names +
-         "\nquorum majority\n";
-}
-
-Status CheckHistoryIsCurrent(const client::HeadStore::CheckedProof& checked) {
-  return checked.lacks_recovery
-             ? Status::Integrity(
-                   checked.notices +
-                   "; connect to the restored cluster, or omit that --accept-recovery")
-             : Status::Ok();
-}
-
-void PrintProofNotices(const Invocation& command, const client::HeadStore::CheckedProof& checked) {
-  if (!checked.notices.empty() && !checked.is_incomplete) {
-    *command.streams.err << checked.notices << "\n";
-  }
-  if (checked.first_use && !command.json) {
-    *command.streams.err << "this is the first contact with this cluster: compare its key, "
-                         << checked.verified.head.head.origin
-                         << ", with a copy from a source that you trust\n";
-  }
 }
 
 int WriteProof(const Invocation& command, const std::string& op,
@@ -98,12 +56,6 @@ int WriteProof(const Invocation& command, const std::string& op,
   }
   PrintProofNotices(command, checked.value());
   return FinishJob(command.streams, op, checked->is_incomplete ? checked->notices : "", json);
-}
-
-/// Returns kUsage if WriteProof would be unable to create the file.
-Status CheckProofPath(const std::string& file) {
-  const Status usable = offline::CheckOutput(file, kNewProof);
-  return usable.ok() ? usable : Status::Usage("nothing was sent: " + usable.message());
 }
 
 Result<client::HeadStore::CheckedProof> WithoutOtherValues(
@@ -204,96 +156,6 @@ int RefreshReceipt(const Invocation& command, const ReceiptArgs& args,
   return WriteProof(command, "receipt", renewed, file, kEditedProof);
 }
 
-/// Re-enables proofs after most signing keys were lost, and prints what verifiers must accept.
-int RecoverKeys(const Invocation& command) {
-  const client::OperationResult result = command.client->Prove(api::HeadCall{.recover = true});
-  const Result<chain::Proof> proof =
-      result.ok() ? chain::ParseProof(result.value) : Status(result.code, result.message);
-  if (!proof.ok()) {
-    return Reject(command, "key", proof.status());
-  }
-  // The head is not saved, because each user must accept a recovery explicitly.
-  const chain::TrustAnchors claimed = chain::ClaimedAnchors(proof.value());
-  if (const Result<chain::VerifiedProof> verified = chain::CheckProof(proof.value(), claimed);
-      !verified.ok()) {
-    return Reject(command, "key", verified.status());
-  }
-  std::vector<std::string> recoveries;
-  recoveries.reserve(claimed.recoveries.size());
-  for (const auto& [slot, hash] : claimed.recoveries) {
-    recoveries.push_back(std::to_string(slot) + ":" + hash.Hex());
-  }
-  if (command.json) {
-    const text::Json json{{"op", "key"},
-                          {"ok", true},
-                          {"cluster_key", claimed.cluster_key},
-                          {"recoveries", recoveries}};
-    *command.streams.out << text::Dump(json) << "\n";
-    return FinishOutput(command.streams, Code::kOk);
-  }
-  *command.streams.err << (recoveries.empty()
-                               ? "the cluster can issue proofs, and needs no recovery\n"
-                               : "the cluster can issue proofs; to verify new ones, add:\n");
-  for (const std::string& recovery : recoveries) {
-    *command.streams.out << "--accept-recovery " << recovery << "\n";
-  }
-  return FinishOutput(command.streams, Code::kOk);
-}
-
-enum class KeyForm : std::uint8_t { kKey, kSigners, kPolicy };
-
-Status NoClusterKeyError(const client::NodeReport& node) {
-  return Status::Unavailable("no node that answers knows the cluster key yet; node " +
-                             std::to_string(node.node) + " reports: " + node.report->replica.words +
-                             "; see `cairn status`, and try again");
-}
-
-int PrintClusterKey(const Invocation& command, KeyForm form) {
-  const auto reports = client::AwaitReports(
-      *command.client, [](const api::StatusReport& report) { return !report.cluster_key.empty(); });
-  if (!reports.ok()) {
-    return Reject(command, "key", reports.status());
-  }
-  std::set<std::string> keys;
-  Signers signers;
-  Slot newest = 0;
-  for (const client::NodeReport& node : reports.value()) {
-    if (!node.report->cluster_key.empty()) {
-      keys.insert(node.report->cluster_key);
-      if (node.report->replica.applied >= newest) {
-        newest = node.report->replica.applied;
-        signers = node.report->signers;
-      }
-    }
-  }
-  if (keys.size() != 1) {
-    return Reject(command, "key",
-                  keys.empty() ? NoClusterKeyError(reports->front())
-                               : Status::Integrity("the nodes report different cluster keys: " +
-                                                   text::JoinWords(keys)));
-  }
-  const std::string& key = *keys.begin();
-  std::vector<std::string> lines;
-  for (const auto& [node, signer] : signers) {
-    lines.push_back(chain::MakeVerifier(key, node, signer.key).Format());
-  }
-  if (command.json) {
-    *command.streams.out << text::Dump({{"cluster_key", key},
-                                        {"vkeys", lines},
-                                        {"policy", PolicyText(key, signers)}})
-                         << "\n";
-  } else if (form == KeyForm::kKey) {
-    *command.streams.out << key << "\n";
-  } else if (form == KeyForm::kPolicy) {
-    *command.streams.out << PolicyText(key, signers);
-  } else {
-    for (const std::string& line : lines) {
-      *command.streams.out << line << "\n";
-    }
-  }
-  return FinishOutput(command.streams, Code::kOk);
-}
-
 int HandleReceipt(const Invocation& command, const ReceiptArgs& args) {
   const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
   if (!trusted.ok()) {
@@ -379,166 +241,30 @@ void AddHead(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddSavedHeadCommands(head, context->exit_code, context->streams);
 }
 
-void AddKey(CLI::App* app, const std::shared_ptr<Context>& context) {
-  auto form = std::make_shared<KeyForm>(KeyForm::kKey);
-  CLI::App* key = AddCommand(app, context, "key", "Print the cluster key, which verifies proofs",
-                             form, PrintClusterKey);
-  CLI::Option* signers = key->add_flag_callback(
-      "--vkeys", [form] { *form = KeyForm::kSigners; }, "print the keys of the members");
-  key->add_flag_callback(
-         "--policy", [form] { *form = KeyForm::kPolicy; },
-         "print a C2SP tlog-policy that makes other verifiers require a majority")
-      ->excludes(signers);
-  AddCommand(key, context, "recover",
-             "Restore proofs after the loss of a majority of the signing keys", RecoverKeys);
-}
-
-/// Prints the entries of a proof as `cairn get` does.
-void PrintProvenEntries(const Invocation& command, const ProvenReadArgs& args,
-                        const client::HeadStore::CheckedProof& part) {
-  const auto& values = part.proof.statement->values;
-  const std::vector<chain::StatementEntry>& entries = part.verified.statement->entries;
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const api::Entry entry{entries[i].key, values ? (*values)[i] : ""};
-    *command.streams.out << (args.is_range() || !values ? EntryText(entry, values.has_value())
-                             : args.raw
-                                 ? entry.value
-                                 : FormatValueForOutput(command.streams, entry.value) + "\n");
-  }
-}
-
-void PrintProvenChanges(const Invocation& command, const client::HeadStore::CheckedProof& part) {
-  const auto& values = part.proof.statement->values;
-  const std::vector<chain::StatementEvent>& events = part.verified.statement->events;
-  for (std::size_t i = 0; i < events.size(); ++i) {
-    const chain::StatementEvent& event = events[i];
-    const std::string author = config::AuthorText(command.client->cluster(), event.author);
-    *command.streams.out << "revision " << event.revision << "  " << text::TimeText(event.time)
-                         << (author.empty() ? "" : "  " + author)
-                         << (event.is_delete ? "  del " : "  put ")
-                         << EntryText({event.key, values ? (*values)[i] : ""},
-                                      values && !event.is_delete);
-  }
-}
-
-Status CheckGetWithProof(const ProvenReadArgs& args) {
-  if (args.at == Revision{0}) {
-    return Status::Usage("revisions begin at 1; omit --at for the newest one");
-  }
-  if (args.key.size() > kMaxKeyBytes || !args.is_range()) {
-    CAIRN_RETURN_IF_ERROR(api::CheckKey(args.key));
-  }
-  if (!args.end.empty() && (args.end <= args.key || args.end.size() > kMaxKeyBytes)) {
-    return Status::Usage("--to takes a key that comes after KEY");
-  }
-  CAIRN_RETURN_IF_ERROR(args.file == "-"
-                            ? Status::Usage("--proof takes the name of a file, not standard output")
-                            : CheckProofPath(args.file));
-  // A part left by an earlier run would be mistaken for a part of this proof.
-  return CheckProofPath(args.file + ".part2");
-}
-
-struct SavedParts {
-  std::vector<std::string> files;
-  std::size_t count = 0;
-  Revision first = 0;
-  Revision revision = 0;
-  std::string cluster_key;
-  std::string audit;  // With --after, the parts so far.
-
-  [[nodiscard]] std::string NextFile(const ProvenReadArgs& args) const {
-    return args.file + (files.empty() ? "" : ".part" + std::to_string(files.size() + 1));
-  }
-};
-
-/// With --after, all parts go into one file, which is saved with the last part.
-Status SavePart(const ProvenReadArgs& args, const client::HeadStore::CheckedProof& part,
-                SavedParts* parts) {
-  const chain::Statement& statement = *part.verified.statement;
-  CAIRN_RETURN_IF_ERROR(CheckHistoryIsCurrent(part));
-  parts->audit += chain::FormatProof(part.proof);
-  if (parts->audit.size() > chain::kMaxAuditBytes) {
-    return {Code::kTooLarge,
-            "the proof exceeds the 256 MiB of one file: add --hash-only, or ask for fewer keys or "
-            "revisions"};
-  }
-  if (args.trust.after.empty() ||
-      (statement.next_key.empty() && statement.next_position.revision == 0)) {
-    const std::string file = parts->NextFile(args);
-    CAIRN_RETURN_IF_ERROR(offline::WriteOutput(file, kNewProof, std::exchange(parts->audit, {})));
-    parts->files.push_back(file);
-  }
-  parts->first = parts->first == 0 ? statement.question.begin.revision : parts->first;
-  parts->count += statement.entries.size() + statement.events.size();
-  parts->revision = statement.question.revision;
-  parts->cluster_key = part.verified.head.head.origin;
-  return Status::Ok();
-}
-
-int ReportSaved(const Invocation& command, const char* op, bool is_history, bool is_absent,
-                const SavedParts& parts) {
-  if (command.json) {
-    text::Json json{{"op", op},
-                    {"ok", !is_absent},
-                    {"error", is_absent ? text::Json(CodeName(Code::kNotFound)) : text::Json()},
-                    {"cluster_key", parts.cluster_key},
-                    {"files", parts.files},
-                    {"revision", parts.revision},
-                    {"count", parts.count}};
-    if (is_history) {
-      json["from_revision"] = parts.first;
-    }
-    *command.streams.out << text::Dump(json) << "\n";
-  } else {
-    *command.streams.err << (!is_absent   ? ""
-                             : is_history ? "the key has no changes; "
-                                          : "there is no such key; ")
-                         << "the proof for revision"
-                         << (is_history && parts.first <= parts.revision
-                                 ? "s " + std::to_string(parts.first) + " to "
-                                 : " ")
-                         << parts.revision << " is in " << parts.files.front()
-                         << (parts.files.size() == 1
-                                 ? ""
-                                 : " and its further parts up to " + parts.files.back())
-                         << "; to verify it, you need the cluster key " << parts.cluster_key
-                         << "\n";
-  }
-  return FinishOutput(command.streams, is_absent ? Code::kNotFound : Code::kOk);
-}
-
 }  // namespace
 
-int GetWithProof(const Invocation& command, const ProvenReadArgs& args, bool is_history) {
-  const char* const op = is_history ? "history" : "get";
-  const Result<chain::TrustAnchors> trusted = ParseTrust(args.trust);
-  if (const Status usable = trusted.ok() ? CheckGetWithProof(args) : trusted.status();
-      !usable.ok()) {
-    return Reject(command, op, usable);
+Status CheckHistoryIsCurrent(const client::HeadStore::CheckedProof& checked) {
+  return checked.lacks_recovery
+             ? Status::Integrity(
+                   checked.notices +
+                   "; connect to the restored cluster, or omit that --accept-recovery")
+             : Status::Ok();
+}
+
+void PrintProofNotices(const Invocation& command, const client::HeadStore::CheckedProof& checked) {
+  if (!checked.notices.empty() && !checked.is_incomplete) {
+    *command.streams.err << checked.notices << "\n";
   }
-  SavedParts parts;
-  const auto save = [&](const client::HeadStore::CheckedProof& part) {
-    Status saved = SavePart(args, part, &parts);
-    if (saved.ok()) {
-      PrintProofNotices(command, part);
-    }
-    if (saved.ok() && !command.json) {
-      is_history ? PrintProvenChanges(command, part) : PrintProvenEntries(command, args, part);
-    }
-    return saved;
-  };
-  const Status status = client::ProofClient(command.client, trusted.value())
-                            .GetEntries({args.key, args.span_end(), args.at.value_or(0),
-                                         args.hash_only, is_history, args.from},
-                                        save);
-  if (!status.ok()) {
-    return Reject(command, op,
-                  parts.files.empty()
-                      ? status
-                      : Status(status.code(), status.message() + "; the proof ends early, with " +
-                                                  parts.files.back()));
+  if (checked.first_use && !command.json) {
+    *command.streams.err << "this is the first contact with this cluster: compare its key, "
+                         << checked.verified.head.head.origin
+                         << ", with a copy from a source that you trust\n";
   }
-  return ReportSaved(command, op, is_history, parts.count == 0 && !args.is_range(), parts);
+}
+
+Status CheckProofPath(const std::string& file) {
+  const Status usable = offline::CheckOutput(file, kNewProof);
+  return usable.ok() ? usable : Status::Usage("nothing was sent: " + usable.message());
 }
 
 int PutWithReceipt(const Invocation& command, const std::string& key, const PutReceiptArgs& args,
@@ -568,7 +294,7 @@ int PutWithReceipt(const Invocation& command, const std::string& key, const PutR
 void AddProofCommands(CLI::App* app, const std::shared_ptr<Context>& context) {
   AddReceipt(app, context);
   AddHead(app, context);
-  AddKey(app, context);
+  AddClusterKey(app, context);
 }
 
 }  // namespace cairn::cli

@@ -1,11 +1,12 @@
 #pragma once
-// The commands and options that ask the cluster for proofs: receipt, head, key, --proof, --receipt.
+// The commands and options that ask the cluster for proofs: receipt, head, key and --receipt.
 
 #include <CLI/CLI.hpp>
 #include <memory>
 
 #include "cli/common/command.h"
 #include "cli/proofs/proof_file.h"
+#include "client/head_store.h"
 
 namespace cairn::cli {
 
@@ -20,17 +21,10 @@ struct PutReceiptArgs {
 int PutWithReceipt(const Invocation& command, const std::string& key, const PutReceiptArgs& args,
                    const std::function<int()>& put);
 
-/// The arguments of `get` and `history` that a proof depends on.
-struct ProvenReadArgs : KeyRangeArgs {
-  std::string file;   ///< --proof
-  Revision from = 0;  ///< Only for `history`.
-  std::optional<Revision> at;
-  bool hash_only = false;
-  bool raw = false;  ///< Only for `get`.
-  TrustArgs trust;
-};
-/// Saves a proof of the key or range as `args.file`, and prints its entries, or its changes if
-/// `is_history`. Further parts get the suffixes .part2, .part3 and so on. Returns the exit code.
-int GetWithProof(const Invocation& command, const ProvenReadArgs& args, bool is_history);
+/// Returns kUsage if a new proof can't be saved as `file`.
+[[nodiscard]] Status CheckProofPath(const std::string& file);
+/// Returns kIntegrity if the proof lacks a recovery that the user has accepted.
+[[nodiscard]] Status CheckHistoryIsCurrent(const client::HeadStore::CheckedProof& checked);
+void PrintProofNotices(const Invocation& command, const client::HeadStore::CheckedProof& checked);
 
 }  // namespace cairn::cli
