@@ -2,7 +2,7 @@
 
 #include "cli/crashtest/crashtest.h"
 #include "cli/crashtest/etcd_forwarder.h"
-#include "cli/locks/lease_commands.h"
+#include "cli/locks/lock_commands.h"
 
 namespace cairn::cli {
 namespace {

@@ -1,7 +1,5 @@
 #pragma once
-// The commands that use leases: `lease grant`, `keep-alive`, `revoke`, `ttl` and `list`; `lock`,
-// which runs a command while holding a lock; and `elect`, which campaigns in a leader election.
-// Locks and elections use the queue of client/recipes/lock_queue.h.
+// `cairn lease`, with its subcommands `grant`, `keep-alive`, `revoke`, `ttl` and `list`.
 
 #include <memory>
 
@@ -9,10 +7,11 @@
 
 namespace cairn::cli {
 
-/// Registers all these commands with `app`.
 void AddLeaseCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
-/// Adds the positional argument COMMAND, which is stored in `command` exactly as typed.
-CLI::Option* AddCommandArgument(CLI::App* subcommand, std::vector<std::string>* command);
+/// Like AddCommand, but always opens its own client, and prints no hint about the cluster file.
+CLI::App* AddLeaseSubcommand(CLI::App* app, const std::shared_ptr<Context>& context,
+                             const std::string& name, const std::string& description,
+                             const std::function<int(const Invocation&)>& run);
 
 }  // namespace cairn::cli

@@ -11,6 +11,7 @@
 #include "cli/crashtest/crashtest_command.h"
 #include "cli/data/key_commands.h"
 #include "cli/locks/lease_commands.h"
+#include "cli/locks/lock_commands.h"
 #include "cli/proofs/proof_commands.h"
 
 namespace cairn::cli {
@@ -19,6 +20,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   auto context = std::make_shared<Context>(Context{global, exit_code, std::move(streams)});
   AddKeyCommands(app, context);
   AddLeaseCommands(app, context);
+  AddLockCommands(app, context);
   AddProofCommands(app, context);
   AddBackupCommands(app, context);
   AddStatusAndChain(app, context);
