@@ -1,14 +1,8 @@
 #include "cli/server/server.h"
 
-#include <poll.h>
 #include <spdlog/spdlog.h>
-#include <sys/eventfd.h>
-#include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -17,28 +11,24 @@
 #include <thread>
 #include <utility>
 
-#include "base/common/check.h"
 #include "base/common/fatal.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "base/system/log_context.h"
-#include "base/system/signal_name.h"
 #include "base/text/text.h"
 #include "cli/server/console_channel.h"
 #include "cli/server/log.h"
 #include "cli/server/server_console.h"
 #include "cli/server/service_manager.h"
+#include "cli/server/signals.h"
+#include "cli/server/startup_log.h"
 #include "cli/terminal/line_editor.h"
 #include "config/cluster.h"
-#include "config/host.h"
 #include "config/listen.h"
 #include "config/members_file.h"
 #include "config/own_key.h"
 #include "config/running_dev.h"
-#include "net/wire/endpoint.h"
-#include "net/wire/tcp.h"
 #include "node/checkpoints/archive.h"
-#include "node/connections.h"
 #include "node/faults/sync_faults.h"
 #include "node/node.h"
 #include "node/start/resource_checks.h"
@@ -58,61 +48,6 @@ int PrintServerError(const Status& status) {
   std::cerr << "cairn: " << status.message() << std::endl;
   return ExitCode(status.code());
 }
-
-/// Delivers signals through a descriptor, and blocks them in all threads that start later, so that
-/// no catchable signal except a crash ends the server without a log line.
-class Signals {
- public:
-  Signals() {
-    sigset_t set;
-    sigemptyset(&set);
-    for (const int number : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM,
-                             SIGPROF, SIGIO, SIGPWR, SIGSTKFLT, SIGXCPU}) {
-      sigaddset(&set, number);
-    }
-    for (int number = SIGRTMIN; number <= SIGRTMAX; ++number) {
-      sigaddset(&set, number);
-    }
-    pthread_sigmask(SIG_BLOCK, &set, nullptr);
-    terminal::BlockTerminalSignals();
-    std::signal(SIGPIPE, SIG_IGN);
-    fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-  }
-
-  /// Returns a descriptor that is readable while a signal is pending.
-  [[nodiscard]] int fd() const { return fd_; }
-  /// Handles the pending signals. Returns true if the server must stop.
-  [[nodiscard]] bool TakeStop() {
-    signalfd_siginfo info{};
-    while (::read(fd_, &info, sizeof info) == sizeof info) {
-      const auto number = static_cast<int>(info.ssi_signo);
-      const std::string sender = info.ssi_pid == 0 ? std::string("the kernel or a terminal")
-                                                   : fmt::format("process {}", info.ssi_pid);
-      const std::string name = system::SignalName(number).value_or("");
-      if (number == SIGTERM || number == SIGINT) {
-        spdlog::info("{} came from {}", name, sender);
-        return true;
-      }
-      if (number == SIGHUP) {
-        files_.Reopen();
-        reload_ = true;
-        continue;
-      }
-      spdlog::warn(
-          "signal {}{} came from {} and is ignored: this node keeps running (SIGTERM stops it; "
-          "SIGHUP reloads keys and clients, and reopens the log)",
-          number, name.empty() ? "" : fmt::format(" ({})", name), sender);
-    }
-    return false;
-  }
-  /// Returns true if TakeStop has seen a SIGHUP since the last call.
-  [[nodiscard]] bool TakeReload() { return std::exchange(reload_, false); }
-
- private:
-  int fd_;
-  bool reload_ = false;
-  LogFiles files_;
-};
 
 /// Shows a progress bar after the first second, or logs every five seconds if there is no terminal.
 class ProgressBar {
@@ -190,39 +125,6 @@ bool HandleConsoleRequest(ConsoleChannel* channel, ServerConsole* console) {
   }
   return quit;
 }
-
-/// Handles signals on its own thread while the node starts. Exiting at once is safe, because
-/// startup tolerates kill -9 at any point. Also pings the watchdog: startup may salvage a ledger or
-/// wait for other nodes, so no time limit would be right.
-class StartupSignalHandler {
- public:
-  StartupSignalHandler(Signals& signals, ServiceManager* manager)
-      : done_fd_(::eventfd(0, EFD_CLOEXEC)) {
-    CAIRN_CHECK(done_fd_ >= 0, "a start has descriptors to spare");
-    thread_ = std::thread([this, &signals, manager] {
-      std::array<pollfd, 2> items = {{{signals.fd(), POLLIN, 0}, {done_fd_, POLLIN, 0}}};
-      while (::poll(items.data(), items.size(), manager->poll_timeout_ms()) < 0 ||
-             items[1].revents == 0) {
-        manager->PingWatchdog();
-        if (signals.TakeStop()) {
-          spdlog::info("stops cleanly, before its start-up finished");
-          ::_exit(0);
-        }
-      }
-    });
-  }
-  ~StartupSignalHandler() {
-    CAIRN_CHECK(::eventfd_write(done_fd_, 1) == 0, "the event is open");
-    thread_.join();
-    ::close(done_fd_);
-  }
-  StartupSignalHandler(const StartupSignalHandler&) = delete;
-  StartupSignalHandler& operator=(const StartupSignalHandler&) = delete;
-
- private:
-  int done_fd_;
-  std::thread thread_;
-};
 
 /// Returns the port of the web page of `cairn dev`, or 0 if that did not start this process.
 std::uint16_t DevPort() {
@@ -321,78 +223,6 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
                          [](const std::string& line) { spdlog::info(line); },
                          [manager](const std::string& line) { manager->NotifyWaiting(line); },
                          [&monitor] { monitor.Poll(); }});
-}
-
-/// Anyone who can edit the cluster file can grant access to the cluster.
-void WarnIfClusterFileWritable(const config::Cluster& cluster) {
-  struct stat info {};
-  if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
-      (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    spdlog::warn(
-        "other users may write {}, and could grant themselves access: run chmod go-w on it",
-        cluster.path);
-  }
-}
-
-/// Describes how the links are protected, for the startup log.
-std::string LinksText(const config::Cluster& cluster) {
-  if (cluster.has_keys()) {
-    return cluster.plain_links
-               ? "; links have keys, but links without keys are accepted, too, and a client "
-                 "without a key may do everything (plain_links in the cluster file)"
-               : "; links have keys";
-  }
-  return cluster.insecure
-             ? "; links have no keys: anybody who reaches this node can read and change "
-               "everything (insecure in the cluster file; run `cairn keys init` to secure it)"
-             : "";
-}
-
-void LogListenAddresses(const config::Cluster& cluster, NodeId id, const std::string& directory) {
-  const config::NodeAddress& node = *cluster.Find(id);
-  const std::string host = config::ListenHost(cluster, id);
-  const Result<std::string> resolved = net::ResolveAddress(host);
-  const std::string address = resolved.ok() ? resolved.value() : host;
-  const auto endpoint = [](const std::string& name, std::uint16_t port) {
-    return name.find(':') == std::string::npos ? fmt::format("{}:{}", name, port)
-                                               : fmt::format("[{}]:{}", name, port);
-  };
-  const std::string page = node.http_port == 0 ? ""
-                                               : fmt::format("; the page is at {}://{}/",
-                                                             node.tls.enabled() ? "https" : "http",
-                                                             endpoint(node.host, node.http_port));
-  if (DevPort() == 0) {  // `cairn dev` prints one summary for all its nodes.
-    const system::ScopedLogEmphasis summary(system::Emphasis::kSummary);
-    spdlog::info("data in {}{}{}; --verbose shows the whole log", directory, page,
-                 LinksText(cluster));
-  }
-  const system::ScopedLogEmphasis dim(system::Emphasis::kDim);
-  spdlog::info(
-      "listens on {} for clients and {} for nodes{}{}{}{}", endpoint(address, node.client_port),
-      endpoint(address, node.peer_port), address == node.host ? "" : ", as " + node.host, page,
-      LinksText(cluster),
-      cluster.allow_faults ? "; faults are allowed (allow_faults in the cluster file)" : "");
-  spdlog::info(node::DescribeConnectionLimits(node, net::FileLimit()));
-  if (node.etcd_port != 0 && config::IsUnprotected(node, host)) {
-    spdlog::warn("serves etcd's API on {} without {} (insecure in the cluster file)",
-                 endpoint(address, node.etcd_port),
-                 node.key ? "TLS: anybody on the network can read passwords and data"
-                          : "keys: anybody who reaches that port can read and change everything");
-  }
-  if (config::IsLoopback(address) && !config::IsLoopback(host)) {
-    spdlog::warn(
-        "{} is the loopback address {} on this machine, so no other machine reaches this node: "
-        "correct /etc/hosts, or start it with --listen 0.0.0.0",
-        host, address);
-  }
-}
-
-void LogLostChain(const node::DurableState& durable, bool was_wiped) {
-  if (was_wiped) {
-    spdlog::info("starts empty after the wipe, and copies the chain from the other nodes");
-  } else if (const std::string message = node::DescribeLostChain(durable); !message.empty()) {
-    spdlog::error(message);
-  }
 }
 
 /// Runs the node until it is asked to stop or must restart. Returns true for a stop, which wins.
@@ -514,12 +344,7 @@ int RunServer(const ServerArgs& args) {
   if (!node.ok()) {
     return PrintServerError(node.status());
   }
-  LogLostChain(durable, was_wiped);
-  LogListenAddresses(cluster.value(), args.id, durable.directory.path());
-  WarnIfClusterFileWritable(cluster.value());
-  if (const std::string warning = config::WildcardWarning(cluster->clients); !warning.empty()) {
-    spdlog::warn(warning);
-  }
+  LogStartup(cluster.value(), args.id, durable, was_wiped, /*is_dev=*/DevPort() != 0);
   node.value()->trace().SetConsoleKinds(args.trace.empty() ? 0 : trace.value());
   const bool must_stop = Serve(node->get(), args.id, signals, &manager);
   if (const auto& why = node.value()->restart_reason(); why && !must_stop) {
