@@ -23,6 +23,7 @@
 #include "cli/server/log.h"
 #include "cli/shell/shell.h"
 #include "cli/terminal/command_line.h"
+#include "cli/terminal/job_control.h"
 #include "cli/terminal/line_editor.h"
 #include "config/running_dev.h"
 #include "dev/background.h"

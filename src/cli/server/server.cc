@@ -22,6 +22,7 @@
 #include "cli/server/service_manager.h"
 #include "cli/server/signals.h"
 #include "cli/server/startup_log.h"
+#include "cli/terminal/job_control.h"
 #include "cli/terminal/line_editor.h"
 #include "config/cluster.h"
 #include "config/listen.h"

@@ -11,7 +11,7 @@
 
 #include "base/common/check.h"
 #include "base/system/signal_name.h"
-#include "cli/terminal/line_editor.h"
+#include "cli/terminal/job_control.h"
 
 namespace cairn::cli {
 

@@ -207,6 +207,15 @@ Result<CommandLine> SplitArguments(CommandLine command, std::string_view line,
   return command;
 }
 
+std::size_t CommonPrefixLength(const std::string& a, const std::string& b) {
+  std::size_t length = 0;
+  while (length < std::min(a.size(), b.size()) &&
+         EqualsIgnoreCase(a.substr(length, 1), b.substr(length, 1))) {
+    ++length;
+  }
+  return length;
+}
+
 }  // namespace
 
 bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
@@ -275,6 +284,27 @@ Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& argumen
     } while (scanner.Take(',') || !scanner.AtEnd());
   }
   return ids;
+}
+
+Completion Complete(const std::string& start, const std::vector<std::string>& commands) {
+  Completion completion;
+  for (const std::string& command : commands) {
+    if (EqualsIgnoreCase(command.substr(0, start.size()), start)) {
+      completion.choices.push_back(command);
+    }
+  }
+  if (completion.choices.empty()) {
+    return {start, {}};
+  }
+  completion.text = completion.choices.front();
+  for (const std::string& choice : completion.choices) {
+    completion.text.resize(CommonPrefixLength(completion.text, choice));
+  }
+  if (completion.choices.size() == 1) {
+    completion.text += completion.text.back() == '(' ? "" : " ";
+    completion.choices.clear();
+  }
+  return completion;
 }
 
 }  // namespace cairn::terminal

@@ -47,4 +47,14 @@ struct CommandLine {
 
 [[nodiscard]] bool EqualsIgnoreCase(std::string_view a, std::string_view b);
 
+/// How TAB completes the beginning of a line.
+struct Completion {
+  std::string text;                  ///< The replacement: the longest common prefix of all matches.
+  std::vector<std::string> choices;  ///< The matching commands, if there are several.
+};
+
+/// Completes `start`, ignoring case. If no command begins with it, `text` is `start`.
+[[nodiscard]] Completion Complete(const std::string& start,
+                                  const std::vector<std::string>& commands);
+
 }  // namespace cairn::terminal

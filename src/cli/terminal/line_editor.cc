@@ -3,15 +3,12 @@
 #include <histedit.h>
 #include <langinfo.h>
 #include <poll.h>
-#include <semaphore.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <clocale>
 #include <csignal>
@@ -20,44 +17,25 @@
 #include <cwchar>
 #include <mutex>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 #include "base/system/file.h"
 #include "base/text/lines.h"
 #include "cli/terminal/command_line.h"
+#include "cli/terminal/job_control.h"
 
 namespace cairn::terminal {
 namespace {
 
 constexpr int kHistorySize = 1000;
 constexpr std::size_t kTabColumns = 8;
-constexpr int kForegroundCheckMillis = 100;
 constexpr std::size_t kReadChunkBytes = std::size_t{64} << 10;
-
-// The terminal's mode before the editor opened it. Any thread may read it once the flag is set.
-termios original_mode{};
-std::atomic<bool> has_original_mode = false;
-// Held while an editor draws on the terminal or changes its mode; RestoreTerminal doesn't need it.
-// The thread that edits a line holds it, except while it waits for a key.
-std::mutex terminal_mutex;
-std::function<void()> redraw_after_stop;  // Set by the open editor. Guarded by `terminal_mutex`.
-sem_t suspend_requests;                   // Posted by the handler of SIGTSTP.
 
 /// libedit accepts bytes beyond ASCII only in a UTF-8 locale.
 void UseUtf8() {
   if (std::setlocale(LC_CTYPE, "") == nullptr || std::strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
     std::setlocale(LC_CTYPE, "C.UTF-8");
   }
-}
-
-std::size_t CommonPrefixLength(const std::string& a, const std::string& b) {
-  std::size_t length = 0;
-  while (length < std::min(a.size(), b.size()) &&
-         EqualsIgnoreCase(a.substr(length, 1), b.substr(length, 1))) {
-    ++length;
-  }
-  return length;
 }
 
 /// Returns the width of UTF-8 text in columns, on rows of `row_width`. Double-width characters count
@@ -73,126 +51,7 @@ std::size_t Columns(std::string_view text, std::size_t row_width) {
   return width;
 }
 
-/// Returns the signals that require a redraw: a resize, and a continue after a stop.
-sigset_t RedrawSignals() {
-  sigset_t set;
-  sigemptyset(&set);
-  sigaddset(&set, SIGWINCH);
-  sigaddset(&set, SIGCONT);
-  return set;
-}
-
-/// Returns true if another job has the terminal, whose keys and mode then belong to that job.
-bool IsInBackground() {
-  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
-  return foreground > 0 && foreground != ::getpgrp();
-}
-
-/// Reads standard input like read(2), but waits while another job has the terminal.
-ssize_t ReadInForeground(std::string* buffer) {
-  // With SIGTTIN blocked, a read in the background fails with EIO, and the process keeps running.
-  sigset_t stop;
-  sigemptyset(&stop);
-  sigaddset(&stop, SIGTTIN);
-  ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
-  for (;;) {
-    const bool is_our_terminal = ::tcgetpgrp(STDIN_FILENO) > 0;
-    // A blocking read would steal the shell's next keys if this job lost the terminal meanwhile.
-    pollfd input = {STDIN_FILENO, POLLIN, 0};
-    ::poll(&input, 1, -1);
-    const ssize_t bytes_read = ::read(STDIN_FILENO, buffer->data(), buffer->size());
-    if (bytes_read >= 0 || errno != EIO || !is_our_terminal) {
-      return bytes_read;
-    }
-    ::poll(nullptr, 0, kForegroundCheckMillis);
-  }
-}
-
-/// Sets a handler, unless the process ignores or already handles the signal.
-void HandleIfDefault(int number, void (*handler)(int)) {
-  struct sigaction before{};
-  if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
-    std::signal(number, handler);
-  }
-}
-
-/// Stops the process after each SIGTSTP, at a time when no other thread uses the terminal.
-/// Otherwise a thread could change the mode after `bg`, and SIGTTOU would stop the process again.
-[[noreturn]] void SuspendOnRequest() {
-  for (;;) {
-    if (::sem_wait(&suspend_requests) != 0) {
-      continue;
-    }
-    const std::lock_guard<std::mutex> lock(terminal_mutex);
-    RestoreTerminal();
-    const auto handler = std::signal(SIGTSTP, SIG_DFL);
-    std::raise(SIGTSTP);
-    while (::sem_trywait(&suspend_requests) == 0) {  // Discard requests from before the stop.
-    }
-    std::signal(SIGTSTP, handler);
-    // Request a redraw, because the kernel discards SIGTSTP if there is no job-control shell.
-    ::kill(::getpid(), SIGCONT);
-    // The editor's own thread may be blocked in a read, if Ctrl-Z has discarded the pending keys.
-    if (redraw_after_stop) {
-      redraw_after_stop();
-    }
-  }
-}
-
-/// Makes signals restore the terminal before they stop or end the process. libedit's handlers
-/// (EL_SIGNAL) can't do this: they crash if they run in another thread while el_gets returns.
-void RestoreTerminalOnSignals() {
-  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM}) {
-    HandleIfDefault(number, [](int received) {
-      RestoreTerminal();
-      std::signal(received, SIG_DFL);
-      std::raise(received);
-    });
-  }
-  ::sem_init(&suspend_requests, 0, 0);
-  std::thread(SuspendOnRequest).detach();
-  HandleIfDefault(SIGTSTP, [](int) {
-    const int saved_errno = errno;
-    RestoreTerminal();  // At once: the shell takes the terminal when a wrapper script has stopped.
-    ::sem_post(&suspend_requests);
-    errno = saved_errno;
-  });
-}
-
 }  // namespace
-
-void RestoreTerminal() {
-  if (has_original_mode && !IsInBackground()) {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &original_mode);
-  }
-}
-
-void BlockTerminalSignals() {
-  sigset_t set = RedrawSignals();
-  sigaddset(&set, SIGTTIN);
-  ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
-}
-
-Completion Complete(const std::string& start, const std::vector<std::string>& commands) {
-  Completion completion;
-  for (const std::string& command : commands) {
-    if (EqualsIgnoreCase(command.substr(0, start.size()), start)) {
-      completion.choices.push_back(command);
-    }
-  }
-  if (completion.choices.empty()) {
-    return {start, {}};
-  }
-  completion.text = completion.choices.front();
-  for (const std::string& choice : completion.choices) {
-    completion.text.resize(CommonPrefixLength(completion.text, choice));
-  }
-  if (completion.choices.size() == 1) {
-    completion.text += completion.text.back() == '(' ? "" : " ";
-    completion.choices.clear();
-  }
-  return completion;
-}
 
 struct LineEditor::Impl {
   std::string prompt;
@@ -337,9 +196,7 @@ struct LineEditor::Impl {
   }
 
   void Open() {
-    if (!has_original_mode) {
-      has_original_mode = ::tcgetattr(STDIN_FILENO, &original_mode) == 0;
-    }
+    SaveTerminalMode();
     edit = el_init("cairn", stdin, stdout, stderr);
     if (edit == nullptr) {
       return;

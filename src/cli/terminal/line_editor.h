@@ -13,16 +13,6 @@
 
 namespace cairn::terminal {
 
-/// Restores the terminal mode from before the first editor opened it. Call this before exiting
-/// while another thread may be editing a line. Does nothing in a background job.
-void RestoreTerminal();
-
-/// Blocks these signals in this thread and in the threads that it starts. Call this before starting
-/// any thread that precedes the editor.
-/// - SIGWINCH and SIGCONT: the editor reads them from a signalfd, and redraws the line.
-/// - SIGTTIN: a read in the background then fails with EIO instead of stopping the process.
-void BlockTerminalSignals();
-
 class LineEditor {
  public:
   /// Reads standard input. `commands` are the names that TAB completes at the start of a line,
@@ -50,15 +40,5 @@ class LineEditor {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
-
-/// How TAB completes the beginning of a line.
-struct Completion {
-  std::string text;                  ///< The replacement: the longest common prefix of all matches.
-  std::vector<std::string> choices;  ///< The matching commands, if there are several.
-};
-
-/// Completes `start`, ignoring case. If no command begins with it, `text` is `start`.
-[[nodiscard]] Completion Complete(const std::string& start,
-                                  const std::vector<std::string>& commands);
 
 }  // namespace cairn::terminal

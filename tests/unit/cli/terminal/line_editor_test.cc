@@ -7,6 +7,8 @@
 #include <array>
 #include <cstdio>
 
+#include "cli/terminal/command_line.h"
+
 namespace cairn::terminal {
 namespace {
 
