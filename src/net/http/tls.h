@@ -1,5 +1,5 @@
 #pragma once
-// TLS 1.2 and 1.3 for the HTTP server, based on OpenSSL, whose headers stay in the .cc file.
+// TLS 1.2 and 1.3 for the HTTP server, based on OpenSSL, whose headers stay in its sources.
 //
 // OpenSSL works directly on the socket and frees its buffers between records. Asio's TLS stream
 // would keep four 17 KiB buffers per connection, or 680 MB for 10,000 idle connections.
