@@ -11,10 +11,7 @@
 #include "api/ops/op.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
-#include "base/keys/key.h"
-#include "base/keys/login_token.h"
 #include "base/system/clock.h"
-#include "core/chain/sha256.h"
 #include "net/http/tls.h"
 #include "node/ports/certified_name.h"
 
@@ -29,13 +26,6 @@ constexpr std::size_t kMaxUndeliveredBytes = std::size_t{16} << 20;
 constexpr std::size_t kMinCountedReplyBytes = 4096;
 // With this many withdrawn calls still unanswered, new calls wait.
 constexpr std::size_t kMaxWithdrawnCalls = std::size_t{16} << 10;
-
-/// Returns a caller whose only permitted prefix is longer than any key.
-const CallerPtr& CallerWithoutRights() {
-  static const auto nobody = std::make_shared<const api::Caller>(
-      api::Caller{.name = "nobody", .prefixes = {std::string(kMaxKeyBytes + 1, '-')}});
-  return nobody;
-}
 
 std::size_t CountedReplyBytes(const api::ReplyBody& reply) {
   std::size_t bytes = 0;
@@ -87,11 +77,6 @@ void MoveBatch(std::vector<Item>* from, std::vector<Item>* to) {
 
 }  // namespace
 
-const CallerPtr& InternalCaller() {
-  static const auto caller = std::make_shared<const api::Caller>(api::Caller{.name = "this node"});
-  return caller;
-}
-
 Bridge::Bridge(const Options& options)
     : options_(options),
       event_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
@@ -104,28 +89,8 @@ Bridge::~Bridge() {
   ::close(event_fd_);
 }
 
-CallerPtr Bridge::CallerForToken(const std::string& token) const {
-  const Hash hash = chain::Sha256(token);
-  const std::lock_guard lock(mutex_);
-  const auto found = callers_by_token_.find(hash);
-  return found == callers_by_token_.end() ? nullptr : found->second;
-}
-
-CallerPtr Bridge::CallerForLogin(const std::string& token) const {
-  if (CallerPtr caller = CallerForToken(token)) {
-    return caller;
-  }
-  const auto password = keys::DecryptLoginToken(token, [this](std::string_view name) {
-    const std::lock_guard lock(mutex_);
-    const auto found = token_hashes_.find(name);
-    return found == token_hashes_.end() ? std::nullopt : std::optional(found->second);
-  });
-  return password ? CallerForToken(*password) : nullptr;
-}
-
 bool Bridge::IsAllowed(const CallerPtr& caller, const api::CallBody& call) const {
-  const std::lock_guard lock(mutex_);
-  return !options_.has_keys || api::CheckPermission(*CurrentCaller(caller), call).ok();
+  return !options_.has_keys || callers_.IsAllowed(caller, call);
 }
 
 NodeFacts Bridge::facts() const {
@@ -142,11 +107,8 @@ Micros Bridge::TimeSinceLastTurn() const {
 
 Result<CallerPtr> Bridge::CallerForCertificate(const net::http::Request& request) const {
   const Result<std::string> name = CertifiedName(request);
-  if (name.ok()) {
-    const std::lock_guard lock(mutex_);
-    if (const auto found = callers_by_name_.find(name.value()); found != callers_by_name_.end()) {
-      return found->second;
-    }
+  if (CallerPtr caller = name.ok() ? callers_.ForName(name.value()) : nullptr) {
+    return caller;
   }
   const std::string line = net::http::DescribeRefusedCertificate(
       *request.peer, name.ok() ? "no [[client]] table of the node's cluster file has this name"
@@ -306,25 +268,6 @@ void Bridge::Deliver() {
 
 // The node's thread.
 
-void Bridge::SetCallers(Callers callers, bool /*plain_links*/) {
-  const std::lock_guard lock(mutex_);
-  callers_by_token_.clear();
-  callers_by_name_.clear();
-  token_hashes_.clear();
-  for (const auto& [key, caller] : callers) {
-    if (!caller->token_hash.IsZero()) {
-      callers_by_token_.emplace(caller->token_hash, caller);
-      token_hashes_.emplace(caller->name, caller->token_hash);
-    }
-    if (!keys::IsNodeName(caller->name)) {
-      api::Caller by_certificate = *caller;
-      by_certificate.token_hash = {};
-      callers_by_name_.emplace(caller->name,
-                               std::make_shared<const api::Caller>(std::move(by_certificate)));
-    }
-  }
-}
-
 void Bridge::SetFacts(const NodeFacts& facts) {
   const std::lock_guard lock(mutex_);
   if (facts.revision != facts_.revision) {
@@ -368,26 +311,13 @@ void Bridge::DrainInbox() {
   node_side_.batch.interruptions.clear();
 }
 
-const CallerPtr& Bridge::CurrentCaller(const CallerPtr& caller) const {
-  const CallerPtr& nobody = CallerWithoutRights();
-  if (caller == nullptr || caller == nobody) {
-    return nobody;
-  }
-  if (caller->token_hash.IsZero()) {
-    const auto found = callers_by_name_.find(caller->name);
-    return found == callers_by_name_.end() ? nobody : found->second;
-  }
-  const auto found = callers_by_token_.find(caller->token_hash);
-  return found == callers_by_token_.end() ? nobody : found->second;
-}
-
 bool Bridge::Admit(InboundCall* call) {
   if (node_side_.open[call->address.connection].withdrawn) {
     QueueReply(call->address, api::Answer{});
     return false;
   }
   if (options_.has_keys && call->caller != InternalCaller()) {
-    call->caller = CurrentCaller(call->caller);
+    call->caller = callers_.Current(call->caller);
   }
   return true;
 }

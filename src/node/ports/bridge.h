@@ -22,15 +22,10 @@
 #include "net/http/loop.h"
 #include "net/http/message.h"
 #include "net/wire/warn_limiter.h"
+#include "node/ports/caller_table.h"
 #include "node/ports/client_port.h"
 
 namespace cairn::ports {
-
-/// An authenticated client. Null has full access if the cluster has no keys, and otherwise none.
-using CallerPtr = std::shared_ptr<const api::Caller>;
-
-/// Returns the caller for the calls that the port makes for itself. It may read everything.
-[[nodiscard]] const CallerPtr& InternalCaller();
 
 /// A liveness probe fails once Bridge::TimeSinceLastTurn reaches this. A slow disk takes less.
 inline constexpr Micros kLivenessTimeout = 15 * kSecond;
@@ -68,9 +63,13 @@ class Bridge : public ClientPort {
   [[nodiscard]] net::http::Loop& loop() { return loop_; }
   [[nodiscard]] bool has_keys() const { return options_.has_keys; }
   /// Returns the client that has this token, or null.
-  [[nodiscard]] CallerPtr CallerForToken(const std::string& token) const;
+  [[nodiscard]] CallerPtr CallerForToken(const std::string& token) const {
+    return callers_.ForToken(token);
+  }
   /// Like CallerForToken, but also accepts a login token of etcd's API (base/keys/login_token.h).
-  [[nodiscard]] CallerPtr CallerForLogin(const std::string& token) const;
+  [[nodiscard]] CallerPtr CallerForLogin(const std::string& token) const {
+    return callers_.ForLogin(token);
+  }
   /// Checks the caller's current permissions. The node checks them again when it serves the call.
   [[nodiscard]] bool IsAllowed(const CallerPtr& caller, const api::CallBody& call) const;
   /// Returns a state at least as new as that of any reply; all zero before the node's first turn.
@@ -110,7 +109,7 @@ class Bridge : public ClientPort {
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) override;
-  void SetCallers(Callers callers, bool plain_links) override;
+  void SetCallers(Callers callers, bool /*plain_links*/) override { callers_.Set(callers); }
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
@@ -195,8 +194,6 @@ class Bridge : public ClientPort {
 
   void DrainInbox();
   [[nodiscard]] bool IsAheadOfLoop() const;
-  /// Returns the client that the caller's token or certificate maps to now.
-  [[nodiscard]] const CallerPtr& CurrentCaller(const CallerPtr& caller) const;
   /// Refreshes the caller's permissions. Answers a withdrawn call and returns false.
   [[nodiscard]] bool Admit(InboundCall* call);
   void QueueReply(const ReturnAddress& to, api::ReplyBody&& reply);
@@ -212,14 +209,12 @@ class Bridge : public ClientPort {
   std::atomic<Micros> last_turn_;
   std::atomic<Micros> revision_changed_at_ = 0;
   std::atomic<bool> has_batch_ = false;
-  mutable std::mutex mutex_;  // Guards the next six members.
+  mutable std::mutex mutex_;  // Guards the next three members.
   CallBatch inbox_;
   std::vector<OutboundReply> replies_;
   NodeFacts facts_;
-  std::map<Hash, CallerPtr> callers_by_token_;        // By token hash; the node's thread writes it.
-  std::map<std::string, CallerPtr> callers_by_name_;  // For certificates; without tokens.
-  std::map<std::string, Hash, std::less<>> token_hashes_;  // By client name.
-  mutable net::WarnLimiter denial_log_{options_.warn};     // Only for the loop's thread.
+  CallerTable callers_;
+  mutable net::WarnLimiter denial_log_{options_.warn};  // Only for the loop's thread.
   net::http::Loop loop_;
 };
 
