@@ -7,11 +7,11 @@
 #include "config/cluster.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_monitor.h"
+#include "node/node_options.h"
 #include "node/observe/etcd_metrics.h"
 #include "node/observe/metrics.h"
 #include "node/ports/client_port.h"
 #include "node/ports/http/http_config.h"
-#include "node/settings.h"
 
 namespace cairn::node {
 

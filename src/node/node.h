@@ -20,6 +20,7 @@
 #include "node/head_signer.h"
 #include "node/health/monitors.h"
 #include "node/http_ports.h"
+#include "node/node_options.h"
 #include "node/observe/event_log.h"
 #include "node/observe/metrics.h"
 #include "node/observe/trace.h"

@@ -1,52 +1,19 @@
 #pragma once
 // Holds the cluster file of a running node. Derives the addresses and keys of the node's ports from
-// the file and the chain's members: at startup, on a reload, and when the members change.
+// the file and the chain's members: on a reload, and when the members change.
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "config/cluster.h"
 #include "core/replica/replica.h"
 #include "net/peers/peer_network.h"
 #include "node/durable_state.h"
 #include "node/health/certificate_monitor.h"
-#include "node/ports/http/http_config.h"
-#include "node/ports/native/native_port.h"
+#include "node/ports/client_port.h"
 
 namespace cairn::node {
-
-/// The options and callbacks that a node gets from its process, besides the cluster file.
-struct NodeOptions {
-  /// Returns the newest log lines, for the web page. Must be thread-safe.
-  std::function<std::vector<ports::LogLine>(std::uint64_t after)> read_log = [](std::uint64_t) {
-    return std::vector<ports::LogLine>();
-  };
-  /// Gets the node's status in each tick, for the fields of log lines.
-  std::function<void(const api::ReplicaStatus&)> on_status = [](const api::ReplicaStatus&) {};
-  std::uint16_t dev_port = 0;   ///< The port of `cairn dev`'s web page, or 0.
-  std::string dev_listen = {};  ///< The host that `cairn dev --listen` gives the HTTP ports.
-  /// Set only under `cairn crashtest`: the etcd ports to open besides the cluster file's.
-  std::optional<std::vector<std::uint16_t>> crash_test_ports = std::nullopt;
-  /// The minimum bytes of blocks between checkpoints; 0 means the default.
-  std::uint64_t checkpoint_bytes = 0;
-  std::string archive = {};  ///< The folder for pruned blocks, or empty.
-};
-
-[[nodiscard]] replica::Options MakeReplicaOptions(const config::Cluster& cluster,
-                                                  const DurableState& durable,
-                                                  const NodeOptions& node_options);
-/// The next two functions use only the cluster file, and not the chain's members.
-[[nodiscard]] net::PeerNetworkOptions MakePeerOptions(const config::Cluster& cluster,
-                                                      const storage::Identity& identity);
-[[nodiscard]] ports::NativePortOptions MakeNativePortOptions(const config::Cluster& cluster,
-                                                             const storage::Identity& identity);
-/// Returns the keys that may connect as clients, with their permissions.
-[[nodiscard]] ports::Callers MakeCallers(const config::Cluster& cluster,
-                                         const Members& members = {});
 
 class Settings {
  public:

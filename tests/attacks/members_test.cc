@@ -1,6 +1,7 @@
 // Who has a key of the cluster, but not the one for what he does.
 
 #include "net/peers/peer_network.h"
+#include "node/node_options.h"
 #include "tests/attacks/stage.h"
 
 namespace cairn::attacks {

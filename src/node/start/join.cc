@@ -15,8 +15,8 @@
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "core/chain/block_format.h"
+#include "node/node_options.h"
 #include "node/ports/native/native_port.h"
-#include "node/settings.h"
 
 namespace cairn::start {
 namespace {

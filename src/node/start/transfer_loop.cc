@@ -13,9 +13,9 @@
 #include "core/checkpoint/contents.h"
 #include "core/replica/transfer/startup_transfer.h"
 #include "node/driver.h"
+#include "node/node_options.h"
 #include "node/peer_plan.h"
 #include "node/ports/native/native_port.h"
-#include "node/settings.h"
 #include "storage/checkpoints/checkpoint_folder.h"
 #include "storage/checkpoints/checkpoint_store.h"
 

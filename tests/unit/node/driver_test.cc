@@ -7,6 +7,7 @@
 
 #include "net/peers/peer_codec.h"
 #include "net/zmtp/listener.h"
+#include "node/node_options.h"
 #include "tests/unit/node/fixture.h"
 
 namespace cairn::node {

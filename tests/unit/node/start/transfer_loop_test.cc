@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "core/replica/transfer/startup_transfer.h"
+#include "node/node_options.h"
 #include "tests/unit/base/common/contains.h"
 #include "tests/unit/node/fixture.h"
 #include "tests/unit/storage/chains.h"
@@ -90,7 +91,8 @@ struct Torn {
   }
 
   /// `beside` runs again and again on a thread of its own meanwhile.
-  Status Fetch(Slot needed, const std::function<void()>& beside = [] {}) {
+  Status Fetch(
+      Slot needed, const std::function<void()>& beside = [] {}) {
     std::atomic<bool> over = false;
     std::thread others([&] {
       while (!over) {
