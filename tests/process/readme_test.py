@@ -142,8 +142,8 @@ class RecoveryPage(ProcessTest):
     def test_the_shell_script_fails_if_the_disks_only_pretend_to_sync(self):
         page = (SESSION.parent / "recovery-tests.md").read_text("utf-8")
         control = re.search(r"`(for n in .*fakeSync.*?)`", page)[1]
-        script = self.begin("sh", "control.sh", "sh",
-                            edit=lambda text: text.replace("cairn bench", f"{control}\ncairn bench"))
+        script = self.begin("sh", "control.sh", "sh", edit=lambda text: text.replace(
+            "cairn bench", f"{control}\ncairn bench"))
         said = script.communicate()[0]
         self.assertEqual(script.returncode, 6, said)
         self.assertRegex(said, r"the cluster: LOST .*\n  lost: bench-")
