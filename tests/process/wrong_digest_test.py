@@ -28,6 +28,8 @@ class _WrongState(ProcessTest):
         self.assertEqual(node.stop(), 0)
         done = run_cairn("falsify", "--data", node.data, "--key", "last", program=CRASH_PROGRAM)
         self.assertEqual(done.code, 0, done)
+        if self.cluster.wrap_of is power_loss.wrap:
+            power_loss.assume_synced(node.data, power_loss.journal_of(node))
         node.start()
         self.cluster.leader()
         self.cluster.settle()
