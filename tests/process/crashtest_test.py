@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -12,7 +13,7 @@ import subprocess
 from xml.etree import ElementTree
 
 from harness.case import ProcessTest
-from harness.cluster import PATIENCE, run_cairn, wait_until
+from harness.cluster import PATIENCE, PROGRAM, run_cairn, wait_until
 from harness.crashtest_case import CrashtestCase
 from harness.etcd_port import EtcdPort, b64
 from harness.ports import Ports
@@ -384,6 +385,73 @@ class CrashtestServices(CrashtestCase):
             self.assertRegex(text, r"service 1 exits with \d+, and the test starts it again")
             self.assertIn("the check fails, and the test repeats it", text)
 
+    def test_a_point_repeats_the_call_of_its_own_service_whichever_service_is_first(self):
+        # The services take turns at being first, and only the second one ignores an error.
+        (self.folder / "racer.sh").write_text("""cd "$CAIRN_RUN_DIR"
+            test $(($(cat turn) % 2)) = $1 || until test -e done$((1 - $1)); do sleep 0.05; done
+            until curl -sf "$CAIRN_HTTP_URL/put?key=k" -d v; do
+                test $1 = 0 || { touch lost; break; }; sleep 0.05; done
+            touch done$1; exec sleep 600""")
+        done = self.crashtest(
+            3, "--json", "--junit", "out.xml", "--faults", "before",
+            "--setup", "echo >>runs; wc -l <runs >$CAIRN_RUN_DIR/turn",
+            "--service", "sh racer.sh 0", "--service", "sh racer.sh 1", "--", "sh", "-c",
+            "cd $CAIRN_RUN_DIR; until test -e done0 -a -e done1; do sleep 0.05; done; ! rm lost")
+        self.assertEqual([(point.get("process"), point["result"]) for point in done.json["points"]],
+                         [("service 2", "failed"), ("service 1", "passed")])
+        self.assertRegex(done.err, r'(?s)put "k" \(service 2\): request lost.*> .* s  service 2 ')
+        self.assertIn("(service 1)", (self.folder / "out.xml").read_text())
+        repeat = shlex.split(re.search("repeat it with: cairn crashtest (.*)", done.err)[1])
+        for _ in range(2):
+            self.assertIn("FAILED", self.crashtest(3, *repeat).text)
+        # Without --process, the calls of all processes count.
+        self.assertIn("--point 1:before --call 'put \"k\"' --process 'service 2'", self.crashtest(
+            3, "--point", "2:before", *repeat[2:4], *repeat[6:]).text)
+
+    def test_a_point_follows_services_that_swap_their_roles(self):
+        service = 'test $(($(wc -l <runs) % 2)) != {} || cairn put k v; exec sleep 600'
+        words = ("--setup", "echo >>runs", "--settle", "0.1", "--service", service.format(0),
+                 "--service", service.format(1), "--", "sh", "-c",
+                 "until cairn get k; do sleep 0.05; done")
+        for options in (("--faults", "before"), ("--point", "1:before", "--process", "service 2")):
+            [point] = self.crashtest(0, "--json", *options, *words).json["points"]
+            self.assertEqual(point["interventions"], ["the test needs 2 runs to reach the point"])
+        self.assertEqual(point["process"], "service 2")
+
+    def test_each_kind_of_call_names_its_process_even_from_an_orphan(self):
+        require("etcdctl")
+        service = """lease=$(etcdctl lease grant 600 | cut -d' ' -f2)
+            etcdctl lease keep-alive --once $lease; etcdctl lock l true; cairn put a 1
+            etcdctl watch a --rev 1 | { read -r _; touch watched; cat; }"""
+        done = self.crashtest(
+            3, "--point", "9:timeout", "--settle", "0", "--service", "sleep 600", "--service",
+            f"setsid --fork sh -c {shlex.quote(service)}; sleep 600", "--", "sh", "-c",
+            "until rm watched; do sleep 0.05; done; cairn get a")
+        [log] = self.folder.glob("cairn-crashtest-*/*/calls.log")
+        *calls, last = re.findall(r" s  (?!--)(.*)", log.read_text())
+        self.assertRegex("".join(calls), "keep-alive.*txn.*put .*watch", done)
+        self.assertEqual([call for call in calls if not call.startswith("service 2 ")], [])
+        self.assertRegex(last, '^command .*get "a"')
+
+    def test_another_user_gets_the_cluster_file_and_only_the_files_that_it_is_given(self):
+        if os.getuid() != 0:
+            self.skipTest("only root can change its user")
+        self.folder.chmod(0o755)
+        shutil.copy(PROGRAM, self.folder)  # Other users may have no access to the build.
+        script = """as() { id=$1; shift; setpriv --reuid $id --regid $id --clear-groups "$@"; }
+            as 60001 sh -ec 'export XDG_STATE_HOME=$CAIRN_RUN_DIR; echo x >$CAIRN_RUN_DIR/own
+                ./cairn crashtest --begin; ./cairn put k v; ./cairn crashtest --end'
+            cairn put unmarked v; cd "$CAIRN_RUN_DIR/.."
+            for file in .. $(find .); do
+                if as 60002 test -r $file -o -w $file; then echo $file; fi; done >>"$OLDPWD/seen"
+            """
+        report = self.crashtest(0, "--json", "--faults", "before", "--setup",
+                                'chown 60001 "$CAIRN_RUN_DIR"', "--", "sh", "-ec", script).json
+        self.assertEqual([point["request"] for point in report["points"]], ['put "k"'])
+        self.assertEqual(self.seen(), 3 * ["./cluster.toml"])
+        [point] = self.crashtest(3, "--json", "--point", "1:before", "--", "false").json["points"]
+        self.assertEqual(os.stat(point["folder"]).st_mode & 0o777, 0o700)
+
     def test_the_check_waits_for_a_lease_that_is_no_longer_renewed(self):
         service = """lease=$(cairn lease grant 8s); lease=${lease%% *}
             cairn put up 1 --lease $lease; cairn lease keep-alive $lease
@@ -464,6 +532,9 @@ class CrashtestMistakes(CrashtestCase):
                 ("--faults late -- true", "late needs --endpoints 3"),
                 ("--point 1:rollback -- true", "rollback needs --check"),
                 ("--supervised -- true", "requires --service"),
+                ("--point 1:before --process command -- true", "needs several --service"),
+                ("--point 1:before --process 'service 3' --service a --service b -- true",
+                 'there is no process "service 3"'),
                 ("--service ./missing -- sleep 600", "--service exited with 127"),
                 ("--service true -- sleep 600", "must run in the foreground"),
                 ("--point 1:before --service false -- sleep 600", "--service exited with 1"),

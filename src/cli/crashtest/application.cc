@@ -22,22 +22,25 @@ std::string ServiceOutputFile(std::size_t index) {
   return "/service" + std::to_string(index + 1) + ".log";
 }
 
-Status Application::Spawn(const std::vector<std::string>& argv, const std::string& output,
-                          Micros deadline, Micros grace,
-                          std::optional<SupervisedCommand>* process) const {
+Status Application::Spawn(const std::string& name, const std::vector<std::string>& argv,
+                          const std::string& output, Micros deadline, Micros grace,
+                          std::optional<SupervisedCommand>* process) {
   const storage::FileDescriptor file = OpenLogForAppend(folder_ + output);
   if (!file.valid()) {
     return storage::SystemError("create", folder_ + output, errno);
   }
   const auto started = SupervisedCommand::Start(argv, deadline, grace, file.get());
-  *process = started.ok() ? std::optional(started.value()) : std::nullopt;
-  return started.status();
+  CAIRN_RETURN_IF_ERROR(started.status());
+  *process = started.value();
+  process_names_[started->supervisor()] = name;
+  return Status::Ok();
 }
 
 Status Application::Start(const std::vector<std::string>& argv, const char* output,
                           Micros deadline) {
   deadline_ = deadline;
-  return Spawn(argv, output, deadline, kSecond, &foreground_);
+  const bool is_check = std::string_view(output) == kCheckOutputFile;
+  return Spawn(is_check ? "check" : "command", argv, output, deadline, kSecond, &foreground_);
 }
 
 void Application::SuspendDeadline() {
@@ -121,8 +124,9 @@ Status Application::Poll() {
       service.starts_at = now + kServiceRestartDelay;
     }
     if (!service.process && !are_services_stopped_ && now >= service.starts_at) {
-      CAIRN_RETURN_IF_ERROR(Spawn({"sh", "-c", service.command}, ServiceOutputFile(i),
-                                  now + kUnlimitedRunTime, service.grace, &service.process));
+      CAIRN_RETURN_IF_ERROR(Spawn("service " + std::to_string(i + 1), {"sh", "-c", service.command},
+                                  ServiceOutputFile(i), now + kUnlimitedRunTime, service.grace,
+                                  &service.process));
     }
   }
   return is_interrupted_ ? Status::Other("interrupted") : Status::Ok();

@@ -48,6 +48,8 @@ class Application {
 
   [[nodiscard]] bool is_running() const { return foreground_.has_value(); }
   [[nodiscard]] bool has_running_service() const;
+  /// Returns a name such as "service 2" for the id of each supervisor that was ever started.
+  [[nodiscard]] const auto& process_names() const { return process_names_; }
   /// Returns the exit code of the last foreground process.
   [[nodiscard]] int exit_code() const { return exit_code_; }
   /// Returns when the last foreground process ended.
@@ -65,8 +67,9 @@ class Application {
     std::optional<SupervisedCommand> process = std::nullopt;
   };
 
-  Status Spawn(const std::vector<std::string>& argv, const std::string& output, Micros deadline,
-               Micros grace, std::optional<SupervisedCommand>* process) const;
+  Status Spawn(const std::string& name, const std::vector<std::string>& argv,
+               const std::string& output, Micros deadline, Micros grace,
+               std::optional<SupervisedCommand>* process);
   /// If the process has exited, resets `process` and returns the exit code.
   std::optional<int> Reap(std::optional<SupervisedCommand>* process);
 
@@ -78,6 +81,7 @@ class Application {
   Micros exit_time_ = 0;
   std::vector<Service> services_;
   std::map<std::size_t, int> service_exits_;
+  std::map<pid_t, std::string> process_names_;
   bool are_services_stopped_ = false;
   std::optional<Micros> aborted_at_;
   bool is_interrupted_ = false;

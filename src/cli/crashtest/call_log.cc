@@ -35,6 +35,10 @@ const CallRecord* CallLog::Add(CallRecord record) {
   if (MayBePoint(record)) {
     record.set_number(++counts_.at(static_cast<std::size_t>(record.kind())));
   }
+  if (process_names != nullptr && !record.name().empty()) {
+    const auto found = process_names->find(record.origin());
+    record.set_process(found == process_names->end() ? "unknown" : found->second);
+  }
   record.set_mark(mark_);
   indexes_[record.id()] = run_->calls_size();
   return &(*run_->add_calls() = std::move(record));

@@ -33,6 +33,8 @@ class CallLog {
   [[nodiscard]] std::uint32_t mark() const { return mark_; }
 
   bool is_recording = false;  ///< While false, as during the set-up, new calls are dropped.
+  /// Maps CallRecord.origin to CallRecord.process. Null without several services.
+  const std::map<int, std::string>* process_names = nullptr;
   /// Long leases from the set-up. Faults leave them alone unless the application renews them.
   std::set<api::LeaseId> exempt_leases;
 

@@ -42,8 +42,12 @@ std::set<std::string> MaskedCallNames(const CrashRun& run) {
   return names;
 }
 
+/// The mark, the process and the stable name. Calls that share these are counted together.
+using CallGroup = std::tuple<std::uint32_t, std::string, std::string>;
+
 struct Candidate {
   CrashPoint point;
+  CallGroup group;
   int call_index = 0;
   bool is_early = false;  // It is among the first points of its fault and name.
   bool is_last = false;
@@ -53,24 +57,26 @@ struct Candidate {
 std::vector<Candidate> ListCandidates(const CrashRun& run, const std::set<Fault>& faults,
                                       const std::shared_ptr<const Baseline>& baseline) {
   std::vector<Candidate> candidates;
-  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> occurrences;  // By mark and name.
-  std::map<std::tuple<Fault, std::uint32_t, std::string>, int> counts;
+  std::map<CallGroup, std::uint32_t> occurrences;
+  std::map<std::pair<Fault, CallGroup>, int> counts;
   for (int index = 0; index < run.calls_size(); ++index) {
     const CallRecord& call = run.calls(index);
     if (call.number() == 0 || (run.marks() > 0 && call.mark() == 0)) {
       continue;
     }
     const std::string name = baseline->names.StableName(call.name());
-    const std::uint32_t occurrence = ++occurrences[{call.mark(), name}];
+    const CallGroup group(call.mark(), call.process(), name);
+    const std::uint32_t occurrence = ++occurrences[group];
     for (const Fault fault : faults) {
       if (FaultAppliesTo(fault, call)) {
         // Only the first keep-alive of each lease has a number, and each of them is a point.
-        const bool is_early = ++counts[{fault, call.mark(), name}] <= kFirstPointsPerName ||
-                              call.kind() == crashtest::KEEP_ALIVE;
-        candidates.push_back(
-            {{fault, call.kind(), call.number(), name, occurrence, call.mark(), baseline},
-             index,
-             is_early});
+        const bool is_early =
+            ++counts[{fault, group}] <= kFirstPointsPerName || call.kind() == crashtest::KEEP_ALIVE;
+        candidates.push_back({{fault, call.kind(), call.number(), name, occurrence, call.mark(),
+                               baseline, call.process()},
+                              group,
+                              index,
+                              is_early});
       }
     }
   }
@@ -81,17 +87,17 @@ std::vector<Candidate> ListCandidates(const CrashRun& run, const std::set<Fault>
 /// loop, because most runs would not reach them. Then marks each name's last call.
 void MarkLastCalls(const CrashRun& second, const Baseline& baseline, bool all_calls,
                    std::vector<Candidate>* candidates) {
-  std::map<std::pair<std::uint32_t, std::string>, std::uint32_t> made;
+  std::map<CallGroup, std::uint32_t> made;
   for (const CallRecord& call : second.calls()) {
-    made[{call.mark(), baseline.names.StableName(call.name())}] += call.number() != 0 ? 1 : 0;
+    made[{call.mark(), call.process(), baseline.names.StableName(call.name())}] +=
+        call.number() != 0 ? 1 : 0;
   }
   std::erase_if(*candidates, [&](const Candidate& each) {
-    return !all_calls && !each.is_early &&
-           each.point.occurrence > made[{each.point.mark, each.point.name}];
+    return !all_calls && !each.is_early && each.point.occurrence > made[each.group];
   });
-  std::set<std::tuple<Fault, std::uint32_t, std::string>> seen;
+  std::set<std::pair<Fault, CallGroup>> seen;
   for (auto each = candidates->rbegin(); each != candidates->rend(); ++each) {
-    each->is_last = seen.insert({each->point.fault, each->point.mark, each->point.name}).second;
+    each->is_last = seen.insert({each->point.fault, each->group}).second;
   }
 }
 
@@ -159,6 +165,10 @@ std::string CallKindName(CallKind kind) {
       static_cast<std::size_t>(kind));
 }
 
+std::string WithProcess(const std::string& call, const std::string& process) {
+  return process.empty() ? call : call + " (" + process + ")";
+}
+
 bool FaultAppliesTo(Fault fault, const CallRecord& call) {
   const bool needs_watch = fault == Fault::kWatch || fault == Fault::kCompact;
   return std::ranges::count(GetFaultSpec(fault).kinds, call.kind()) > 0 &&
@@ -168,7 +178,8 @@ bool FaultAppliesTo(Fault fault, const CallRecord& call) {
 }
 
 bool CrashPoint::Matches(const CallRecord& call) const {
-  if (call.number() == 0 || (mark != 0 && call.mark() != mark)) {
+  if (call.number() == 0 || (mark != 0 && call.mark() != mark) ||
+      (!process.empty() && call.process() != process)) {
     return false;
   }
   return name.empty()          ? call.kind() == kind

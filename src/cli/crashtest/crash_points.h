@@ -52,6 +52,8 @@ struct FaultSpec {
 [[nodiscard]] std::vector<std::string> ToFaultNames(const std::set<Fault>& faults);
 /// Returns "write", "read", "watch" or "keep-alive", or "" if the kind is not a call.
 [[nodiscard]] std::string CallKindName(CallKind kind);
+/// Returns the description of a call, followed by its process in parentheses unless that is empty.
+[[nodiscard]] std::string WithProcess(const std::string& call, const std::string& process);
 [[nodiscard]] bool FaultAppliesTo(Fault fault, const CallRecord& call);
 
 /// Observations from the two runs without a fault.
@@ -72,6 +74,7 @@ struct CrashPoint {
   std::uint32_t occurrence = 0;
   std::uint32_t mark = 0;  ///< Only calls after this --begin count; 0 means all calls.
   std::shared_ptr<const Baseline> baseline = nullptr;  ///< Null with --point.
+  std::string process = {};  ///< Only the calls of this process count; empty means all calls.
 
   /// Returns true if the call counts toward `occurrence`.
   [[nodiscard]] bool Matches(const CallRecord& call) const;

@@ -66,8 +66,8 @@ std::vector<CallRow> BuildCallRows(const CrashRun& run, TableDetail detail) {
     const CallRecord* const last =
         rows.empty() || rows.back().is_point ? nullptr : rows.back().call;
     if (last != nullptr && !is_point && last->name() == call.name() &&
-        last->port() == call.port() && last->detail() == call.detail() &&
-        last->outcome() == call.outcome()) {
+        last->port() == call.port() && last->process() == call.process() &&
+        last->detail() == call.detail() && last->outcome() == call.outcome()) {
       ++rows.back().repeats;
     } else {
       rows.push_back({&call, is_point});
@@ -91,6 +91,7 @@ std::string FormatCallRow(const CallRow& row, Micros start_time, int endpoints, 
   if (call.name().empty()) {
     line += "-- " + call.outcome();
   } else {
+    line += call.process().empty() ? "" : fmt::format("{:9} ", call.process());
     if (endpoints > 1) {
       line += call.port() < crashtest::ETCD_PORT
                   ? "   "
@@ -149,9 +150,22 @@ std::string QuoteShellArg(const std::string& arg) {
   return arg.empty() ? "''" : quoted;
 }
 
+/// Returns the point as a call of the process that the fault has hit in this run.
+CrashPoint PinToProcess(CrashPoint point, const CrashRun& run) {
+  if (const auto index = static_cast<int>(run.point());
+      run.is_reached() && point.process != run.calls(index).process()) {
+    point.process = run.calls(index).process();
+    point.occurrence = static_cast<std::uint32_t>(
+        std::count_if(run.calls().begin(), run.calls().begin() + index + 1,
+                      [&point](const CallRecord& call) { return point.Matches(call); }));
+  }
+  return point;
+}
+
 std::string FormatPointFlags(const CrashPoint& point) {
-  return fmt::format("--point {}:{}{}{}", point.occurrence, GetFaultSpec(point.fault).name,
+  return fmt::format("--point {}:{}{}{}{}", point.occurrence, GetFaultSpec(point.fault).name,
                      point.name.empty() ? "" : " --call " + QuoteShellArg(point.name),
+                     point.process.empty() ? "" : " --process " + QuoteShellArg(point.process),
                      point.mark == 0 ? "" : fmt::format(" --mark {}", point.mark));
 }
 
@@ -331,39 +345,45 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
   const FaultSpec& spec = GetFaultSpec(point.fault);
   const CallRecord* const call =
       run.is_reached() ? &run.calls(static_cast<int>(run.point())) : nullptr;
+  const CrashPoint hit = PinToProcess(point, run);
   PointReport report;
   report.fault = point.fault;
   report.is_injected = run.is_reached() && run.skipped().empty();
   report.verdict = JudgeRun(options, run);
   report.title =
       call == nullptr && !point.name.empty()
-          ? fmt::format("{}, occurrence {}, fault {}", text::EscapeForTerminal(point.name),
+          ? fmt::format("{}, occurrence {}, fault {}",
+                        WithProcess(text::EscapeForTerminal(point.name), point.process),
                         point.occurrence, spec.name)
       : call == nullptr
           ? fmt::format("{} {}, fault {}", CallKindName(point.kind), point.number, spec.name)
-          : fmt::format("{} {}{}: {}", CallKindName(call->kind()), call->number(),
-                        call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
-                        run.revoked_ttl() == 0
-                            ? spec.effect
-                            : fmt::format("held until the test revokes a lease of {} s",
-                                          run.revoked_ttl()));
+          : fmt::format(
+                "{} {}{}: {}", CallKindName(call->kind()), call->number(),
+                WithProcess(call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
+                            call->process()),
+                run.revoked_ttl() == 0 ? spec.effect
+                                       : fmt::format("held until the test revokes a lease of {} s",
+                                                     run.revoked_ttl()));
   report.result = DescribeVerdict(report.verdict, point, run);
   if (report.is_failure()) {
-    report.details = FormatFailureDetails(options, point, run, folder);
+    report.details = FormatFailureDetails(options, hit, run, folder);
     report.summary =
         fmt::format("  output: {}{}\n  repeat it with: {}\n", text::EscapeForTerminal(folder),
-                    kCommandOutputFile, FormatPointFlags(point));
+                    kCommandOutputFile, FormatPointFlags(hit));
     // With a service the command only observes, so equal output need not mean the same cause.
     const std::string last_line = LastLineOfFailure(run, folder);
-    report.symptom = last_line.empty()
-                         ? ""
-                         : fmt::format("{} {} {} {}", spec.name, report.result,
-                                       options.services.empty() ? "" : point.name, last_line);
+    report.symptom =
+        last_line.empty()
+            ? ""
+            : fmt::format("{} {} {} {}", spec.name, report.result,
+                          options.services.empty() ? "" : WithProcess(point.name, hit.process),
+                          last_line);
     std::ofstream(folder + "/calls.log")
         << FormatCallTable(run, options.endpoints, TableDetail::kAll);
   }
-  report.test_name = fmt::format("{}:{} {}{}", point.occurrence, spec.name, point.name,
-                                 point.mark == 0 ? "" : fmt::format(" after mark {}", point.mark));
+  report.test_name =
+      fmt::format("{}:{} {}{}", point.occurrence, spec.name, WithProcess(point.name, point.process),
+                  point.mark == 0 ? "" : fmt::format(" after mark {}", point.mark));
   report.duration = run.took();
   const auto code = [](int exit_code) {
     return exit_code == kTimedOutExitCode ? text::Json() : text::Json(exit_code);
@@ -375,6 +395,9 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
                  {"result", kResults.at(static_cast<std::size_t>(report.verdict))},
                  {"exit_code", code(run.exit_code())},
                  {"folder", report.is_failure() ? text::Json(folder) : text::Json()}};
+  if (!hit.process.empty()) {
+    report.json["process"] = hit.process;
+  }
   if (!options.check.empty()) {
     report.json["check_exit_code"] = code(run.check_exit_code());
   }

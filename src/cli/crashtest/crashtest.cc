@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -166,6 +167,7 @@ class Crashtest {
           fmt::format("can't create a folder in {}: {}; set TMPDIR to a writable directory", parent,
                       storage::ErrnoText(errno)));
     }
+    ::chmod(root_.c_str(), kSearchableMode);
     runner_.emplace(root_, options_.jobs);
     return Status::Ok();
   }
@@ -177,7 +179,17 @@ class Crashtest {
       const Result<CrashPoint> point =
           ParseCrashPoint(*options_.point, options_.call, options_.mark);
       CAIRN_RETURN_IF_ERROR(point.status());
+      bool is_known = options_.process == "command" || options_.process == "unknown";
+      for (std::size_t i = 1; i <= run.services.size(); ++i) {
+        is_known = is_known || options_.process == fmt::format("service {}", i);
+      }
+      if (!options_.process.empty() && (!is_known || run.services.size() < 2)) {
+        return Status::Usage("there is no process " + text::Quote(options_.process) +
+                             "; --process needs several --service options, and takes 'command' or "
+                             "a name such as 'service 2'");
+      }
       plan_.points = {point.value()};
+      plan_.points.front().process = options_.process;
       faults_ = {point->fault};
     } else {
       const auto faults = ParseFaults(options_.faults, context);

@@ -15,6 +15,7 @@ struct CrashtestOptions {
   std::string faults = "all";
   std::optional<std::string> point;
   std::string call;
+  std::string process;
   std::uint32_t mark = 0;
   std::optional<double> timeout;
   std::optional<double> settle;

@@ -43,6 +43,9 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
   add("--call", options->call, "NAME",
       "with --point: count only calls with this name, such as 'put \"n\"'")
       ->needs(point);
+  add("--process", options->process, "NAME",
+      "with --point and several services: count only the calls of 'command', 'service 2', ...")
+      ->needs(point);
   add("--mark", options->mark, "N", "with --point: count only calls after this --begin")
       ->check(CLI::Range(1, 1'000'000))
       ->needs(point);

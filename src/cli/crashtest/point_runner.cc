@@ -22,6 +22,7 @@ namespace cairn::cli {
 namespace {
 
 constexpr int kMaxPointAttempts = 3;
+constexpr int kMaxRaceAttempts = 10;
 constexpr useconds_t kWorkerPollInterval = 10'000;
 constexpr char kResultFile[] = "/result";
 
@@ -33,22 +34,37 @@ std::string CallSequence(const CrashRun& run) {
   return sequence;
 }
 
+bool IsMadeOnlyByOthers(CrashPoint point, const CrashRun& run) {
+  const auto matches = [&point](const CallRecord& call) { return point.Matches(call); };
+  const bool is_own = std::ranges::any_of(run.calls(), matches);
+  point.process.clear();
+  return !is_own && std::ranges::any_of(run.calls(), matches);
+}
+
 /// Retries the run until it reaches the point. Skips a point that only some runs reach.
-CrashRun RunToPoint(const RunOptions& options, const CrashPoint& point, bool is_variant,
+CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool is_variant,
                     const std::string& folder) {
   std::set<std::string> sequences;
   for (int tries = 1;; ++tries) {
     CrashRun run = RunWithFault(options, point, is_variant, folder);
-    if (point.baseline == nullptr || run.code() != 0 || run.setup_exit_code() != 0 ||
-        run.calls().empty() || JudgeRun(options, run) != Verdict::kNotReached ||
-        run.exit_code() != 0 || run.check_exit_code() != 0) {
+    // Services that race, as in an election, may swap their roles between runs.
+    const bool is_swapped = IsMadeOnlyByOthers(point, run) && tries < kMaxRaceAttempts;
+    if ((point.baseline == nullptr && !is_swapped) || run.code() != 0 ||
+        run.setup_exit_code() != 0 || run.calls().empty() ||
+        JudgeRun(options, run) != Verdict::kNotReached || run.exit_code() != 0 ||
+        run.check_exit_code() != 0) {
       if (tries > 1) {
         run.add_interventions(fmt::format("the test needs {} runs to reach the point", tries));
       }
       return run;
     }
+    if (is_swapped) {
+      // A planned point follows the role, and --point waits for a run in which its process has it.
+      point.process = point.baseline == nullptr ? point.process : "";
+      continue;
+    }
     sequences.insert(CallSequence(run));
-    if (tries == kMaxPointAttempts) {
+    if (tries >= kMaxPointAttempts) {
       // If these runs are identical, and lack a write that neither a conflict nor a service's timer
       // explains, files have leaked between runs. The point then fails instead of being skipped.
       const bool may_be_timer =

@@ -1,6 +1,7 @@
 #include "cli/crashtest/run_driver.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -19,11 +20,12 @@ namespace {
 constexpr useconds_t kBusyPollInterval = 200;
 constexpr useconds_t kIdlePollInterval = 10'000;
 constexpr Micros kMarkTimeout = 600 * kSecond;
-/// Names the run's folder. A mark is a file there, which the run deletes once it is recorded.
+/// Names the run's folder. A mark is a file in its $CAIRN_RUN_DIR, which the application can write
+/// whatever its user. The run deletes the file once it is recorded.
 constexpr char kMarksVariable[] = "CAIRN_CRASHTEST_MARKS";
 
 std::string MarkFile(const std::string& folder, bool is_begin) {
-  return folder + (is_begin ? "/begin" : "/end");
+  return folder + (is_begin ? "/files/.cairn-begin" : "/files/.cairn-end");
 }
 
 bool IsPresent(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
@@ -40,11 +42,15 @@ RunDriver::RunDriver(const RunOptions& run_options, const std::string& folder)
   std::filesystem::remove_all(folder, ignored);
   const std::string files = folder + "/files";
   status_ = storage::MakeDirectories(files);
+  ::chmod(folder.c_str(), kSearchableMode);
   ::setenv("CAIRN_RUN_DIR", files.c_str(), 1);
   ::setenv(kMarksVariable, folder.c_str(), 1);
   cluster.plan.set_prefix(options.prefix);
+  log.process_names = options.services.size() > 1 ? &application.process_names() : nullptr;
   Try([&] { return cluster.Start(folder, options.etcd_port, options.endpoints); });
 }
+
+RunDriver::~RunDriver() { ::chmod(folder_.c_str(), S_IRWXU); }
 
 void RunDriver::Poll() {
   Try([this] { return cluster.Poll(); });

@@ -33,6 +33,9 @@ struct RunOptions {
 inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
 /// How long a service may take to exit in a run without a fault; Kubernetes' default for a pod.
 inline constexpr Micros kServiceStopTimeout = 30 * kSecond;
+/// Lets an application that changes its user reach $CAIRN_CONFIG, which has no secrets. All other
+/// files in such a folder must be private, also $CAIRN_RUN_DIR until the set-up gives it away.
+inline constexpr mode_t kSearchableMode = 0711;
 
 class RunDriver {
  public:
@@ -40,6 +43,8 @@ class RunDriver {
 
   /// Recreates `folder`, and starts the cluster.
   RunDriver(const RunOptions& options, const std::string& folder);
+  /// Closes the folder to other users, before the reports are written there.
+  ~RunDriver();
 
   /// Runs `step` unless the run has already failed, and records its status.
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }

@@ -13,6 +13,7 @@
 #include "base/system/clock.h"
 #include "cli/admin/wait_conditions.h"
 #include "cli/crashtest/etcd_forwarder.h"
+#include "cli/dev/background.h"
 #include "cli/dev/dev_file.h"
 #include "cli/server/server.h"
 #include "client/admin.h"
@@ -99,6 +100,7 @@ Status TestCluster::Start(const std::string& folder, std::uint16_t etcd_port, in
   ExportTestCluster(file.value(), extra_etcd_ports, etcd_port != 0);
   CAIRN_RETURN_IF_ERROR(
       ExportEtcdForwarder(folder, extra_etcd_ports.empty() ? file->nodes.front().etcd_port : 0));
+  (void)OpenLogForAppend(folder + "/node.log");  // Creates the file for this user alone.
   node_log_.open(folder + "/node.log");
   nodes_.emplace(
       file->path,
@@ -132,6 +134,7 @@ Status TestCluster::CheckNodeAlive() {
 
 Status TestCluster::Poll() {
   const Micros deadline = system::MonotonicNow() + kTestNodeTimeout;
+  plan.set_finds_origins(log_->process_names != nullptr);
   for (;;) {
     const api::FaultCall call{.kind = api::FaultCall::Kind::kIntercept,
                               .interception = plan.SerializeAsString()};
@@ -146,7 +149,8 @@ Status TestCluster::Poll() {
         const CallRecord* const added = log_->Add(std::move(record));
         if (added != nullptr && added->number() != 0) {
           WriteToNodeLog(fmt::format("client {} {}: {}", CallKindName(added->kind()),
-                                     added->number(), added->name()));
+                                     added->number(),
+                                     WithProcess(added->name(), added->process())));
         }
       }
       if (!calls.has_more()) {

@@ -31,6 +31,7 @@ class SupervisedCommand {
   /// Returns false if the system has no subreapers, as under qemu-user. A descendant whose parent
   /// has exited then escapes supervision.
   [[nodiscard]] bool adopts_orphans() const { return adopts_orphans_; }
+  [[nodiscard]] pid_t supervisor() const { return supervisor_; }
   /// Moves the deadline. Has no effect once the command is overdue.
   void SetDeadline(Micros deadline) const;
   /// Kills the command and its descendants. Stops them first, so that none sees another die.

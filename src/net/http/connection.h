@@ -49,6 +49,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Like Close, but the client notices nothing: the socket stays open until the process ends.
   void Silence();
   [[nodiscard]] const ClientContext& client() const { return client_; }
+  [[nodiscard]] int fd() const { return socket_ ? socket_->fd() : -1; }
 
  private:
   /// Runs a step. If it throws, as when out of memory, only this connection is closed.

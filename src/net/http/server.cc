@@ -105,6 +105,12 @@ class Server::Listener {
     return listen_error_;
   }
 
+  [[nodiscard]] int FindDescriptor(const void* client) const {
+    const auto found = std::ranges::find_if(
+        connections_, [client](const auto& each) { return &each.first->client() == client; });
+    return found == connections_.end() ? -1 : found->first->fd();
+  }
+
   [[nodiscard]] Loop* loop() const { return context_.loop; }
   [[nodiscard]] const ServerOptions& options() const { return context_.options; }
   [[nodiscard]] Traffic traffic() const {
@@ -287,6 +293,10 @@ void Server::Start() {
 
 void Server::CloseConnections(bool is_silent) {
   listener_->loop()->PostAndWait([=, this] { listener_->CloseConnections(is_silent); });
+}
+
+int Server::FindDescriptor(const void* connection) const {
+  return listener_->FindDescriptor(connection);
 }
 
 void Server::Drain() {

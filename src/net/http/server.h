@@ -35,6 +35,10 @@ class Server {
   /// (Exchange::OnCancel) and closes all connections. No callback runs after this returns.
   void Stop();
 
+  /// Returns the descriptor of a Request::connection, or -1 if it is closed. Searches all
+  /// connections, and must be called on the loop's thread.
+  [[nodiscard]] int FindDescriptor(const void* connection) const;
+
   // These are thread-safe.
   [[nodiscard]] bool listening() const;
   /// Returns why the port could not be opened yet, or "".

@@ -38,7 +38,7 @@ constexpr int kMaxSocketTableRows = 100'000;
 
 struct SocketOwner {
   uid_t user = 0;
-  bool is_open = false;  // A socket that no process holds has no inode, and may appear as root's.
+  std::uint64_t inode = 0;  // A socket that no process holds has none, and may appear as root's.
 };
 
 /// Returns the id that Linux reports for all users whom this process's user namespace does not map,
@@ -114,7 +114,7 @@ Result<SocketOwner> AskSockDiag(const sockaddr_storage& source, const sockaddr_s
   }
   // If the socket is gone, Linux returns any listener at its address instead.
   return SocketOwner{reply.found.idiag_uid,
-                     reply.found.idiag_inode != 0 && reply.found.id.idiag_dport == id.idiag_dport};
+                     reply.found.id.idiag_dport == id.idiag_dport ? reply.found.idiag_inode : 0};
 }
 
 /// Returns the address and port in the format of /proc/net/tcp6 or /proc/net/tcp. An IPv6 socket
@@ -144,7 +144,7 @@ std::optional<SocketOwner> SearchSocketTables(const sockaddr_storage& source,
         uid_t user = 0;
         std::uint64_t inode = 0;
         fields >> skipped >> skipped >> skipped >> skipped >> user >> skipped >> inode;
-        return SocketOwner{user, inode != 0};
+        return SocketOwner{user, inode};
       }
     }
   }
@@ -166,7 +166,7 @@ Result<uid_t> OwnerOfSocket(const sockaddr_storage& source, const sockaddr_stora
                 : Status::Other(owner.status().message() + ", and /proc/net/tcp lacks the socket");
   }
   CAIRN_RETURN_IF_ERROR(owner.status());
-  if (!owner->is_open) {
+  if (owner->inode == 0) {
     return Status::Unavailable("the other side has closed the connection");
   }
   if (owner->user == unmapped) {
@@ -206,6 +206,18 @@ Status CheckLocalUser(int fd, const std::vector<std::string>& paths) {
                   : "the owner of this connection is unknown (" + owner.status().message() + ")") +
       ". To admit other users, add keys with `cairn keys init`, or write insecure = true in "
       "[cluster] and restart the nodes");
+}
+
+std::string PeerSocketName(int fd) {
+  sockaddr_storage own{};
+  sockaddr_storage other{};
+  socklen_t size = sizeof own;  // Both addresses have the same family.
+  if (::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
+      ::getpeername(fd, reinterpret_cast<sockaddr*>(&other), &size) != 0) {
+    return "";
+  }
+  const Result<SocketOwner> owner = AskSockDiag(other, own);
+  return owner.ok() && owner->inode != 0 ? "socket:[" + std::to_string(owner->inode) + "]" : "";
 }
 
 Status CheckUserLookup() {

@@ -15,6 +15,10 @@ namespace cairn::net {
 /// take milliseconds, so call it once per connection.
 [[nodiscard]] Status CheckLocalUser(int fd, const std::vector<std::string>& paths = {});
 
+/// Returns the socket at the other end of a local connection, in the form "socket:[INODE]" in which
+/// /proc/PID/fd lists it. Returns "" if that end is closed or unknown.
+[[nodiscard]] std::string PeerSocketName(int fd);
+
 /// Returns kOther if CheckLocalUser can't recognize this process's user on this system.
 [[nodiscard]] Status CheckUserLookup();
 

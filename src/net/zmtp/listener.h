@@ -98,6 +98,7 @@ class Listener {
   [[nodiscard]] Status access() const { return key() ? Status::Ok() : current_->local_user; }
   /// Returns the sender's IP address, for log messages.
   [[nodiscard]] const std::string& remote() const { return current_->remote; }
+  [[nodiscard]] int sender_fd() const { return current_->fd; }
 
   /// Sends what the kernel accepts and queues the rest. Returns false if the connection is closed.
   bool Send(Id to, ZmtpFrame frame, bool delimited);

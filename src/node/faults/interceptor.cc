@@ -1,6 +1,10 @@
 #include "node/faults/interceptor.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <utility>
 
@@ -26,6 +30,37 @@ bool AccessesStore(const api::CallBody& call) {
          std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call) ||
          std::holds_alternative<api::LeaseCall>(call);
+}
+
+/// Returns the process or its ancestor that is a child of the test, as the node is, or else 0.
+pid_t FindSiblingAbove(pid_t process) {
+  for (pid_t parent = 0; process > 0; process = parent) {
+    std::string stat;
+    std::getline(std::ifstream("/proc/" + std::to_string(process) + "/stat"), stat, '\0');
+    const std::size_t name_end = stat.rfind(')');  // It is followed by " S PARENT".
+    parent = name_end == std::string::npos ? 0 : std::atoi(&stat[name_end + 3]);
+    if (parent == ::getppid()) {
+      return process;
+    }
+  }
+  return 0;
+}
+
+/// Returns the test's child from which the holder of `socket` (net::PeerSocketName) descends. Returns
+/// 0 if there is none, or if /proc hides the holder's descriptors from this user.
+pid_t FindCallOrigin(const std::string& socket) {
+  using Entries = std::filesystem::directory_iterator;
+  std::error_code error;  // Any process may end during the search. An error ends an iteration.
+  for (Entries process("/proc", error); process != Entries(); process.increment(error)) {
+    const pid_t origin = FindSiblingAbove(std::atoi(process->path().filename().c_str()));
+    for (Entries file = origin == 0 ? Entries() : Entries(process->path() / "fd", error);
+         file != Entries(); file.increment(error)) {
+      if (std::filesystem::read_symlink(*file, error) == socket) {
+        return origin;
+      }
+    }
+  }
+  return 0;
 }
 
 }  // namespace
@@ -170,11 +205,17 @@ void Interceptor::Record(const ports::InboundCall& call) {
   const bool is_native = call.address.port == crashtest::NATIVE_PORT;
   RecordedCall recorded{DescribeCall(call.body, is_native, plan_.prefix())};
   crashtest::CallRecord& record = recorded.record;
-  if (record.name().empty() ||
-      std::max(recorded_.size(), requests_.size()) >= CallRecorder::kMaxRecords) {
+  if (record.name().empty() || std::max({recorded_.size(), requests_.size(), origins_.size()}) >=
+                                   CallRecorder::kMaxRecords) {
     return;
   }
   record.set_port(static_cast<std::uint32_t>(call.address.port));
+  if (plan_.finds_origins() && !call.remote.empty()) {
+    // The search can't wait for the test's next poll, because the client may exit after the reply.
+    const auto [origin, is_new] = origins_.try_emplace(call.remote);
+    origin->second = is_new ? FindCallOrigin(call.remote) : origin->second;
+    record.set_origin(origin->second);
+  }
   if (const api::RangeCall* const watch = AsWatchCall(call)) {
     recorded.watch_revision = watch->revision;
   }

@@ -83,6 +83,7 @@ class Interceptor final : public ClientFaults {
   // By port, the time of the last watch call or event.
   std::map<std::size_t, Micros> watch_activity_;
   std::unordered_set<std::uint64_t> requests_;
+  std::map<std::string, pid_t> origins_;  // By socket.
   std::uint64_t target_request_ = 0;
   std::map<CallId, RecordedCall> recorded_;
   std::set<CallId> interrupted_;  // As of the last poll.

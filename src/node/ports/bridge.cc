@@ -161,6 +161,7 @@ Bridge::Ticket Bridge::Send(const CallerPtr& caller, const void* connection,
   InboundCall inbound{.address = {},
                       .body = call,
                       .caller = caller,
+                      .remote = DescribeRemote(connection),
                       .awaits_apply = options_.awaits_apply,
                       .needs_authors = options_.needs_authors,
                       .takes_large_parts = options_.takes_large_parts,
@@ -398,7 +399,9 @@ std::optional<InboundCall> Bridge::Next() {
     std::optional<InboundCall> call(std::move(node_side_.calls.front()));
     node_side_.calls.pop_front();
     if (Admit(&*call)) {
-      call->remote = "an HTTP port";
+      if (call->remote.empty()) {
+        call->remote = "an HTTP port";
+      }
       return call;
     }
   }

@@ -186,6 +186,8 @@ class Bridge : public ClientPort {
     std::vector<OutboundReply> replies;
   };
 
+  /// Returns the value of InboundCall::remote, or "" for the default.
+  [[nodiscard]] virtual std::string DescribeRemote(const void* /*connection*/) const { return ""; }
   [[nodiscard]] bool MustWait(const InboundCall& call) const;
   void Enqueue(InboundCall&& call);
   void DispatchSoon();

@@ -45,8 +45,8 @@ struct NodeFacts {
   Micros leaderless_since = 0;
   /// The time since which it has received no changes (no leader, or a full disk), or else 0.
   Micros stalled_since = 0;
-  /// A crash test may hold any call (node/faults/interceptor.h). So calls do not time out, and each
-  /// new watch is announced to the node.
+  /// A crash test may hold any call (node/faults/interceptor.h). So calls do not time out, each
+  /// new watch is announced to the node, and InboundCall::remote is net::PeerSocketName.
   bool is_intercepted = false;
   bool is_frozen = false;    ///< A crash test has suspended the port's thread.
   bool is_silenced = false;  ///< A crash test has silenced the connections that were open.

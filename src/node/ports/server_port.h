@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "net/http/server.h"
+#include "net/wire/local_user.h"
 #include "node/ports/bridge.h"
 #include "node/ports/task.h"
 
@@ -28,6 +29,7 @@ class ServerPort : public Bridge {
   }
   void SetFacts(const NodeFacts& facts) override {
     Bridge::SetFacts(facts);
+    is_intercepted_ = facts.is_intercepted;
     if (facts.leaving && !std::exchange(is_draining_, true)) {
       server_->Drain();
     }
@@ -61,6 +63,9 @@ class ServerPort : public Bridge {
   [[nodiscard]] Runner* runner() { return &runner_; }
 
  private:
+  [[nodiscard]] std::string DescribeRemote(const void* connection) const override {
+    return is_intercepted_ ? net::PeerSocketName(server_->FindDescriptor(connection)) : "";
+  }
   void SetFrozen(bool is_frozen) {
     if (is_frozen != is_frozen_) {
       is_frozen_ = is_frozen;
@@ -70,6 +75,7 @@ class ServerPort : public Bridge {
   }
 
   std::atomic<bool> is_frozen_ = false;
+  std::atomic<bool> is_intercepted_ = false;
   Runner runner_{this};
   std::unique_ptr<net::http::Server> server_;
   bool is_draining_ = false;

@@ -42,7 +42,8 @@ class KeepAliveStream final : public Receiver {
 
  private:
   struct KeepAlive {
-    KeepAlive(Runner* runner, const CallerPtr& caller) : task(runner, caller) {}
+    KeepAlive(Runner* runner, const Channel::Context& context)
+        : task(runner, context.caller, context.connection) {}
 
     std::int64_t id = 0;
     std::optional<RpcStatus> outcome;
@@ -75,7 +76,7 @@ class KeepAliveStream final : public Receiver {
 
   void StartNext() {
     port_->keep_alives.Acquire(client(), in_flight_.empty() ? 0 : 1);
-    KeepAlive& keep_alive = in_flight_.emplace_back(port_->runner, channel_->context().caller);
+    KeepAlive& keep_alive = in_flight_.emplace_back(port_->runner, channel_->context());
     etcdserverpb::LeaseKeepAliveRequest request;
     const RpcStatus status = channel_->Parse(pending_.front(), &request);
     pending_.pop_front();

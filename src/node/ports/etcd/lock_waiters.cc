@@ -11,8 +11,9 @@ constexpr std::size_t kMaxWaiterBytes = std::size_t{8} << 20;
 
 }  // namespace
 
-LockWaiters::Waiter::Waiter(Runner* runner, const CallerPtr& caller, ops::QueueOptions options)
-    : op(runner->SessionFor(caller), std::move(options)), task(runner, caller) {}
+LockWaiters::Waiter::Waiter(Runner* runner, const CallerPtr& caller, const void* connection,
+                            ops::QueueOptions options)
+    : op(runner->SessionFor(caller), std::move(options)), task(runner, caller, connection) {}
 
 LockWaiters::LockWaiters(std::size_t max_calls) : calls_(max_calls), bytes_(kMaxWaiterBytes) {}
 
@@ -35,9 +36,10 @@ LockWaiters::Handle LockWaiters::Reserve(const CallerPtr& caller, const void* co
 }
 
 LockWaiters::Handle LockWaiters::Enqueue(Handle reservation, Runner* runner,
-                                         const CallerPtr& caller, ops::QueueOptions options,
-                                         Callback callback) {
-  const auto waiter = waiters_.emplace(waiters_.end(), runner, caller, std::move(options));
+                                         const CallerPtr& caller, const void* connection,
+                                         ops::QueueOptions options, Callback callback) {
+  const auto waiter =
+      waiters_.emplace(waiters_.end(), runner, caller, connection, std::move(options));
   waiter->reservation = std::move(reservation);
   waiter->callback = std::move(callback);
   waiter->task.Run(&waiter->op, [this, waiter](Task::Event event) {

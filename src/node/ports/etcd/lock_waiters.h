@@ -31,11 +31,13 @@ class LockWaiters {
   /// Starts an op that waits in the queue. If the returned handle is destroyed before the op ends,
   /// `callback` is no longer called, and the op keeps `reservation` until it has left the queue.
   [[nodiscard]] Handle Enqueue(Handle reservation, Runner* runner, const CallerPtr& caller,
-                               ops::QueueOptions options, Callback callback);
+                               const void* connection, ops::QueueOptions options,
+                               Callback callback);
 
  private:
   struct Waiter {
-    Waiter(Runner* runner, const CallerPtr& caller, ops::QueueOptions options);
+    Waiter(Runner* runner, const CallerPtr& caller, const void* connection,
+           ops::QueueOptions options);
 
     Handle reservation;
     Callback callback;  // Null while the op is leaving the queue.

@@ -74,7 +74,8 @@ RpcStatus WaitInQueue(Job* job, const Message& request, ops::QueueOptions candid
   };
   PortState& port = job->port();
   return job->Await(port.waiters.Enqueue(std::move(reservation), port.runner, job->caller(),
-                                         std::move(candidacy), std::move(callback)));
+                                         job->context().connection, std::move(candidacy),
+                                         std::move(callback)));
 }
 
 /// Runs `operation` if the key's create revision equals `created`, and otherwise responds with

@@ -139,8 +139,9 @@ bool WatchStream::MayServeNext() {
                                     .count_only = true,
                                     .view = api::View::kChanges,
                                     .revision = first};
-  announcement_.reset(
-      new Announcement{ops::Call(announcement), Task(port_->runner, channel_->context().caller)});
+  announcement_.reset(new Announcement{
+      ops::Call(announcement),
+      Task(port_->runner, channel_->context().caller, channel_->context().connection)});
   announcement_->task.Run(&announcement_->call, [this](Task::Event /*end*/) {
     const auto self = shared_from_this();
     announcement_->call.status().ok() ? Advance() : End(ResumableError());

@@ -18,7 +18,7 @@ RequestContext::RequestContext(net::http::ExchangePtr exchange, CallerPtr caller
       config_(config),
       bridge_(&runner->bridge()),
       feed_(feed),
-      task_(runner, std::move(caller)) {}
+      task_(runner, std::move(caller), exchange_->request().connection) {}
 
 void RequestContext::StartOp(std::unique_ptr<ops::Op> op, ReplySize size,
                              std::function<void()> callback) {

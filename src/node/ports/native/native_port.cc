@@ -6,6 +6,7 @@
 #include "base/common/check.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
+#include "net/wire/local_user.h"
 #include "net/wire/tcp.h"
 
 namespace cairn::ports {
@@ -168,7 +169,8 @@ std::optional<InboundCall> NativePort::Next() {
 }
 
 void NativePort::OpenFrame() {
-  remote_ = listener_->remote();
+  remote_ =
+      facts_.is_intercepted ? net::PeerSocketName(listener_->sender_fd()) : listener_->remote();
   frame_address_ = {.connection = listener_->from(), .delimited = listener_->delimited()};
   caller_ = nullptr;
   if (const auto& key = listener_->key()) {
@@ -224,7 +226,7 @@ std::optional<InboundCall> NativePort::DecodeCall() {
   inbound->body = std::move(call.body).value();
   inbound->caller = caller_;
   inbound->cluster_unconfirmed = is_cluster_unconfirmed_;
-  if (caller_ != nullptr) {
+  if (caller_ != nullptr || facts_.is_intercepted) {
     inbound->remote = remote_;
   }
   return inbound;
