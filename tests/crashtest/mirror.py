@@ -48,7 +48,10 @@ def main(buggy, errors=gateway.ERRORS):
         while not WATCHING.exists():
             time.sleep(0.1)
         gateway.retry(lambda: gateway.txn({}, gateway.put("mode", "night")))
-        time.sleep(1)  # The daemon's read is a call of the scenario.
+        # The daemon's read is a call of the scenario, but a daemon with a bug may never make it.
+        deadline = time.monotonic() + 5
+        while COPY.read_text() != "night" and time.monotonic() < deadline:
+            time.sleep(0.05)
     elif sys.argv[1] == "check":
         sys.exit(0 if COPY.read_text() == stored() else f"the copy says {COPY.read_text()!r}")
     while sys.argv[1] in ("buggy", "correct"):

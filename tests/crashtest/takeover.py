@@ -10,6 +10,7 @@ import time
 import gateway
 
 PAYERS = ("worker", "standby")
+finished = threading.Event()
 
 
 def read(key):
@@ -22,8 +23,7 @@ def pay(name):
 
 
 def stand_by():
-    time.sleep(1)
-    if read("lock"):
+    if not finished.wait(1) and read("lock"):  # The standby steps in only if the worker is slow.
         while read("lock"):
             time.sleep(0.3)
         if not read("paid/worker"):
@@ -42,3 +42,4 @@ elif sys.argv[1] != "setup":
     threading.Thread(target=stand_by).start()
     pay("worker")
     gateway.retry(lambda: gateway.call("kv/deleterange", key=gateway.encode("lock")))
+    finished.set()

@@ -65,6 +65,7 @@ CORPUS = (
                 is_service=True),
     Application("resume.py", "rollback", "python3", "--point 1:rollback --settle 6",
                 is_service=True),
+    Application("pool.py", "stall", "python3", "--point 1:stall", endpoints=3),
     Application("stock", "lease", "go"),
     Application("routes", "watch", "go"),
     Application("visits.cjs", "after", "npm"),

@@ -214,7 +214,7 @@ std::string DescribeProcessOutput(const char* process_name, int code, const std:
 }
 
 bool HasUnexcusedServiceExit(const RunOptions& options, const CrashRun& run) {
-  return run.has_restarted_service() && !run.allows_failure() && !options.is_supervised;
+  return run.has_restarted_service() && !run.allows_service_exit() && !options.is_supervised;
 }
 
 /// Returns each distinct intervention once, in order, with the number of its repetitions.

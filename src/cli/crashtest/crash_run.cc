@@ -96,6 +96,11 @@ class FaultRun {
         point_.baseline != nullptr && run_.ended_leases() > point_.baseline->ended_leases;
     run_.set_allows_failure(run_.is_reached() && !run_.is_failover() &&
                             (GetFaultSpec(point_.fault).allows_failure || has_lost_lease));
+    // A service must outlast a store that is unavailable, but may stop when it has lost its state.
+    run_.set_allows_service_exit(run_.allows_failure() &&
+                                 (has_lost_lease || point_.fault == Fault::kLease ||
+                                  point_.fault == Fault::kKill ||
+                                  point_.fault == Fault::kRollBack));
     // After a fault, keep recording, so that a failure shows the services' calls during the check.
     driver_.log.is_recording = run_.is_reached() && !options_.services.empty();
     if (driver_.log.is_recording && !options_.check.empty()) {

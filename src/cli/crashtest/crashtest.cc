@@ -66,6 +66,7 @@ Micros EstimateFaultWait(Fault fault, const RunOptions& options) {
     case Fault::kRollBack:
       return options.settle / 2;
     case Fault::kStall:
+      return options.StallDuration();
     case Fault::kOutage:
       return options.outage.value_or(kDefaultOutageDuration);
     case Fault::kKill:

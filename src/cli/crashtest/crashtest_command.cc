@@ -54,7 +54,8 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
       "how long clients get to react to an expired lease; watches wait half as long (default: 3s)")
       ->check(CLI::Range(0.0, 3600.0));
   add("--outage", options->outage, "TIME",
-      "how long an outage or a stall lasts (default: 6s; with three endpoints, until COMMAND ends)")
+      "how long an outage or a stall lasts (default: 6s; with three endpoints, until COMMAND ends, "
+      "and 18s for a stall)")
       ->check(CLI::Range(0.1, 3600.0));
   add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
       ->check(CLI::Range(1, 64));

@@ -260,7 +260,7 @@ class FaultInjection {
     AddNote("the node answers no read or write");
     plan_.set_held_kinds(1U << crashtest::READ | 1U << crashtest::WRITE);
     plan_.set_released(call_.id());
-    driver_.WaitForApplication(options_.outage.value_or(kDefaultOutageDuration));
+    driver_.WaitForApplication(options_.StallDuration());
     AddNote("the node answers again");
   }
 

@@ -14,6 +14,9 @@
 
 namespace cairn::cli {
 
+/// Longer than the 5 s after which etcdctl and cairn give up.
+inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
+
 struct RunOptions {
   std::vector<std::string> command;
   std::vector<std::string> services;  ///< Shell commands.
@@ -27,10 +30,13 @@ struct RunOptions {
   Micros timeout = 60 * kSecond;
   Micros settle = 3 * kSecond;  ///< The time that clients get to react to a fault.
   std::optional<Micros> outage;
+
+  /// By default, a stall lasts until a client has given up at each endpoint in turn.
+  [[nodiscard]] Micros StallDuration() const {
+    return outage.value_or(kDefaultOutageDuration * static_cast<Micros>(endpoints));
+  }
 };
 
-/// Longer than the 5 s after which etcdctl and cairn give up.
-inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
 /// How long a service may take to exit in a run without a fault; Kubernetes' default for a pod.
 inline constexpr Micros kServiceStopTimeout = 30 * kSecond;
 /// Lets an application that changes its user reach $CAIRN_CONFIG, which has no secrets. All other
