@@ -81,6 +81,17 @@ class CrashtestServices(CrashtestCase):
             self.assertEqual(point["interventions"], ["the test needs 2 runs to reach the point"])
         self.assertEqual(point["process"], "service 2")
 
+    def test_a_fault_that_applies_only_to_the_later_service_follows_it(self):
+        # Only the second grant happens while a lease exists. Service 1 is first in the baseline.
+        service = """test $(($(wc -l <runs) > 2)) = {} || until test -e $CAIRN_RUN_DIR/1; do
+            sleep 0.05; done; cairn lease grant 1h; cd $CAIRN_RUN_DIR; mkdir 1 || mkdir 2
+            exec sleep 600"""
+        [point] = self.crashtest(
+            0, "--json", "--faults", "lease", "--settle", "0.1", "--setup", "echo >>runs",
+            "--service", service.format(0), "--service", service.format(1), "--", "sh", "-c",
+            "until test -e $CAIRN_RUN_DIR/2; do sleep 0.05; done").json["points"]
+        self.assertEqual((point["result"], point["process"]), ("passed", "service 1"))
+
     def test_each_kind_of_call_names_its_process_even_from_an_orphan(self):
         require("etcdctl")
         service = """lease=$(etcdctl lease grant 600 | cut -d' ' -f2)

@@ -35,10 +35,12 @@ std::string CallSequence(const CrashRun& run) {
 }
 
 bool IsMadeOnlyByOthers(CrashPoint point, const CrashRun& run) {
-  const auto matches = [&point](const CallRecord& call) { return point.Matches(call); };
+  const auto matches = [&point](const CallRecord& call) {
+    return point.Matches(call) && FaultAppliesTo(point.fault, call);
+  };
   const bool is_own = std::ranges::any_of(run.calls(), matches);
   point.process.clear();
-  return !is_own && std::ranges::any_of(run.calls(), matches);
+  return !run.is_reached() && !is_own && std::ranges::any_of(run.calls(), matches);
 }
 
 /// Retries the run until it reaches the point. Skips a point that only some runs reach.
@@ -51,7 +53,7 @@ CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool is_variant
     const bool is_swapped = IsMadeOnlyByOthers(point, run) && tries < kMaxRaceAttempts;
     if ((point.baseline == nullptr && !is_swapped) || run.code() != 0 ||
         run.setup_exit_code() != 0 || run.calls().empty() ||
-        JudgeRun(options, run) != Verdict::kNotReached || run.exit_code() != 0 ||
+        (JudgeRun(options, run) != Verdict::kNotReached && !is_swapped) || run.exit_code() != 0 ||
         run.check_exit_code() != 0) {
       if (tries > 1) {
         run.add_interventions(fmt::format("the test needs {} runs to reach the point", tries));
