@@ -41,17 +41,20 @@ class Trial(typing.NamedTuple):
 
 
 TRIALS = {
-    "traefik": Trial("traefik"),
+    # Traefik sends no keep-alives, so it never replaces a connection that has gone silent.
+    "traefik": Trial("traefik", must_fail=("timed_out: freeze at put",), may_fail=("freeze",)),
     # The put exposes the quiet watch. After an outage at another call, each retry may also send one
-    # of its three calls to the lost endpoint, and so never succeed.
+    # of its three calls to the lost endpoint, and so never succeed. A frozen endpoint stays in
+    # use for the same reason as a silent connection.
     "traefik-3-endpoints": Trial("traefik", ("--endpoints", "3"), must_fail=("outage at put",),
-                                 may_fail=("outage",)),
+                                 may_fail=("outage", "freeze")),
     "moleculer-old": Trial("moleculer", ("--faults", "lease"), "0.14.13",
                            must_fail=("(failed|timed_out): lease",)),
     "moleculer-new": Trial("moleculer", ("--faults", "lease"), "0.14.35"),
-    # The new version replaces a lost lease, but does not repeat a failed put of its services.
+    # The new version replaces a lost lease, but does not repeat a failed put of its services. Its
+    # calls have no deadline, so they wait for ever on a silent connection.
     "moleculer-all": Trial("moleculer", version="0.14.35",
-                           may_fail=("(before|outage) at put .*/info/",)),
+                           may_fail=("(before|outage) at put .*/info/", "freeze")),
     "patroni": Trial("patroni", ("--timeout", "180s")),
 }
 

@@ -2,6 +2,7 @@
 # Traefik must follow a change of a route. The arguments are options of `cairn crashtest`.
 # The bug, with --endpoints 3: Traefik's watch does not require a leader, so it stays open and quiet
 # at a node that is cut off.
+# The bug under freeze: Traefik never replaces a connection that has gone silent.
 # shellcheck disable=SC2016  # Each run expands its own variables.
 exec cairn crashtest "$@" \
   --setup 'etcdctl put traefik/http/routers/app/service ping@internal; etcdctl put traefik/http/routers/app/rule "Path(\"/old\")"' \
