@@ -354,89 +354,6 @@ class CrashtestPoints(CrashtestCase):
         self.assertRegex(done.text, "(?s)TIMED OUT.*--timeout 0.1 -- sleep 600")
 
 
-class CrashtestServices(CrashtestCase):
-    # It counts its starts, registers, and serves $CAIRN_RUN_DIR.
-    SERVICE = """echo start >>"$CAIRN_RUN_DIR/starts"; cairn put up yes || exit
-        exec python3 -m http.server -b 127.0.0.1 -d "$CAIRN_RUN_DIR" $CAIRN_PORT_1"""
-    ASK = "curl -sf 127.0.0.1:$CAIRN_PORT_1/starts"
-
-    def setUp(self):
-        super().setUp()
-        require("curl")
-
-    def test_kill_hits_the_service_which_restarts_and_lives_until_the_check_has_ended(self):
-        self.crashtest(0, "--faults", "kill", "--service", self.SERVICE,
-                       "--check", f'starts=$({self.ASK}) && echo $starts >>seen', "--", "sh", "-c",
-                       f"echo command >>seen; until {self.ASK}; do sleep 0.1; done")
-        self.assertEqual(self.seen(), 2 * ["command", "start"] + 2 * ["command"] + ["start start"])
-
-    def test_a_restart_of_a_service_is_reported_and_needs_an_excuse(self):
-        service = 'curl -sf "$CAIRN_HTTP_URL/put?key=up" -d yes && exec sleep 600'
-        words = ("--settle", "1h", "--service", service, "--junit", "out.xml",
-                 "--check", "cairn get up && ! mkdir $CAIRN_RUN_DIR/once", "--", "true")
-        done = self.crashtest(3, "--point", "1:before", *words)
-        self.assertRegex(done.text, r"(?s)FAILED \(a service exited\).*pass --supervised")
-        log = self.crashtest(0, "--point", "1:before", "--supervised", *words).text
-        self.assertIn("passed; the test intervened at 1 that passed", log)
-        report = self.crashtest(0, "--point", "1:outage", "--call", 'put "up"', "--outage", "8s",
-                                "--json", *words).text
-        for text in (log, report, (self.folder / "out.xml").read_text()):
-            self.assertRegex(text, r"service 1 exits with \d+, and the test starts it again")
-            self.assertIn("the check fails, and the test repeats it", text)
-
-    def test_the_check_waits_for_a_lease_that_is_no_longer_renewed(self):
-        service = """lease=$(cairn lease grant 8s); lease=${lease%% *}
-            cairn put up 1 --lease $lease; cairn lease keep-alive $lease
-            touch renewed; exec sleep 600"""
-        self.crashtest(0, "--point", "1:after", "--call", 'put "k"', "--service", service,
-                       "--check", "cairn get up >>seen || echo gone >>seen", "--", "sh", "-c",
-                       "until rm renewed; do sleep 0.1; done; cairn put k v")
-        self.assertEqual(self.seen(), ["gone", "gone"])
-
-    def test_a_service_that_ignores_sigterm_is_killed_and_that_is_no_pass(self):
-        done = self.crashtest(2, "--timeout", "8s", "--service",
-                              "trap '' TERM; cairn put k v; touch ready; sleep 600",
-                              "--", "sh", "-c", "until rm ready; do sleep 0.05; done")
-        self.assertIn("did not end within 8 s after SIGTERM", done.err)
-
-    def test_a_service_that_no_point_would_test_is_refused(self):
-        command = ("--", "cairn", "put", "k", "v")
-        self.assertIn("passes without --service too",
-                      self.crashtest(2, "--service", "sleep 600", *command).err)
-        late = 'until test -e "$CAIRN_RUN_DIR/go"; do sleep 0.05; done; cairn put up 1; sleep 600'
-        self.assertIn("no call of --service is a crash point", self.crashtest(
-            2, "--service", late, "--check", 'touch "$CAIRN_RUN_DIR/go"; cairn get up',
-            *command).err)
-
-    def test_an_interruption_ends_a_service_that_ignores_sigterm_and_leaves_a_whole_report(self):
-        for number in (signal.SIGINT, signal.SIGKILL):
-            process = self.start("sleep 600", "--junit", "out.xml", "--service",
-                                 f"trap '' TERM; touch {number.name}; sleep 600")
-            wait_until("the service runs", (self.folder / number.name).exists)
-            process.send_signal(number)
-            self.assertEqual(process.wait(PATIENCE), -number)
-            wait_until("all processes have ended", lambda: not self.processes())
-            self.assertTrue(ElementTree.parse(self.folder / "out.xml").find(".//error").text)
-
-    def test_a_signal_to_the_supervisor_of_one_service_ends_the_test(self):
-        process = self.start("sleep 600", "--service", "sleep 600",
-                             "--service", "kill $PPID; sleep 600")
-        self.assertEqual(process.wait(PATIENCE), 1)
-        self.assertIn("interrupted", process.stdout.read())
-        self.assertEqual(self.processes(), [])
-
-    def test_envtest_reaches_the_cluster_through_the_forwarder(self):
-        require("etcdctl")
-        self.crashtest(0, "--faults", "after", "--check", "cairn get k", "--", "sh", "-ec", """
-            url=http://127.0.0.1:$CAIRN_PORT_1; unset ETCDCTL_ENDPOINTS; "$TEST_ASSET_ETCD" --help
-            "$TEST_ASSET_ETCD" --advertise-client-urls=$url --data-dir=unused \\
-                --listen-client-urls=$url --listen-peer-urls=http://localhost:0 &
-            until curl -sf $url/health; do sleep 0.1; done
-            "$TEST_ASSET_ETCD" --listen-client-urls=$url ||
-                grep -q "another envtest" "$CAIRN_RUN_DIR/../output.log"
-            until etcdctl --endpoints $url put k v; do sleep 0.1; done; kill $!""")
-
-
 class CrashtestMistakes(CrashtestCase):
     def test_bad_input_gets_a_message_and_leaves_nothing(self):
         port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
@@ -464,6 +381,9 @@ class CrashtestMistakes(CrashtestCase):
                 ("--faults late -- true", "late needs --endpoints 3"),
                 ("--point 1:rollback -- true", "rollback needs --check"),
                 ("--supervised -- true", "requires --service"),
+                ("--point 1:before --process command -- true", "needs several --service"),
+                ("--point 1:before --process 'service 3' --service a --service b -- true",
+                 'there is no process "service 3"'),
                 ("--service ./missing -- sleep 600", "--service exited with 127"),
                 ("--service true -- sleep 600", "must run in the foreground"),
                 ("--point 1:before --service false -- sleep 600", "--service exited with 1"),

@@ -43,6 +43,9 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
   add("--call", options->call, "NAME",
       "with --point: count only calls with this name, such as 'put \"n\"'")
       ->needs(point);
+  add("--process", options->process, "NAME",
+      "with --point and several services: count only the calls of 'command', 'service 2', ...")
+      ->needs(point);
   add("--mark", options->mark, "N", "with --point: count only calls after this --begin")
       ->check(CLI::Range(1, 1'000'000))
       ->needs(point);
@@ -51,7 +54,8 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
       "how long clients get to react to an expired lease; watches wait half as long (default: 3s)")
       ->check(CLI::Range(0.0, 3600.0));
   add("--outage", options->outage, "TIME",
-      "how long an outage or a stall lasts (default: 6s; with three endpoints, until COMMAND ends)")
+      "how long an outage or a stall lasts (default: 6s; with three endpoints, until COMMAND ends, "
+      "and 18s for a stall)")
       ->check(CLI::Range(0.1, 3600.0));
   add("--jobs", options->jobs, "N", "test this many points at once (default: 1)")
       ->check(CLI::Range(1, 64));

@@ -14,6 +14,9 @@
 
 namespace cairn::cli {
 
+/// Longer than the 5 s after which etcdctl and cairn give up.
+inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
+
 struct RunOptions {
   std::vector<std::string> command;
   std::vector<std::string> services;  ///< Shell commands.
@@ -27,12 +30,18 @@ struct RunOptions {
   Micros timeout = 60 * kSecond;
   Micros settle = 3 * kSecond;  ///< The time that clients get to react to a fault.
   std::optional<Micros> outage;
+
+  /// By default, a stall lasts until a client has given up at each endpoint in turn.
+  [[nodiscard]] Micros StallDuration() const {
+    return outage.value_or(kDefaultOutageDuration * static_cast<Micros>(endpoints));
+  }
 };
 
-/// Longer than the 5 s after which etcdctl and cairn give up.
-inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
 /// How long a service may take to exit in a run without a fault; Kubernetes' default for a pod.
 inline constexpr Micros kServiceStopTimeout = 30 * kSecond;
+/// Lets an application that changes its user reach $CAIRN_CONFIG, which has no secrets. All other
+/// files in such a folder must be private, also $CAIRN_RUN_DIR until the set-up gives it away.
+inline constexpr mode_t kSearchableMode = 0711;
 
 class RunDriver {
  public:
@@ -40,6 +49,8 @@ class RunDriver {
 
   /// Recreates `folder`, and starts the cluster.
   RunDriver(const RunOptions& options, const std::string& folder);
+  /// Closes the folder to other users, before the reports are written there.
+  ~RunDriver();
 
   /// Runs `step` unless the run has already failed, and records its status.
   void Try(const std::function<Status()>& step) { status_ = status_.ok() ? step() : status_; }
