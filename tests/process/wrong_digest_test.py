@@ -118,11 +118,13 @@ class WrongStateAndCrash(_WrongState):
 
     def assert_right_alone(self, node):
         """No peer runs that could show the difference again."""
+        # A power loss between the two syncs of a move may leave both names.
+        copies = max(1, len([*node.data.glob("state.wrong"), *node.data.glob("quarantine/state*")]))
         node.start(wrap=())
         node.says("listens on")  # A client gives up early on a port that refuses connections.
         served = self.cluster.get("last", "--stale", "--node", str(node.id), "--timeout", "60")
         self.assertEqual(served, b"below the base")
-        self.assertEqual(len(list(node.data.glob("quarantine/state*"))), 1)
+        self.assertEqual(len(list(node.data.glob("quarantine/state*"))), copies)
         self.assertFalse((node.data / "state.wrong").exists())
 
     def falsify_and_store(self, node):
@@ -149,8 +151,9 @@ class WrongStateAndCrash(_WrongState):
 
         self.ask_for_proof(1)
         images = steps.follow(is_over)
-        moved = [i for i, each in enumerate(images) if (each.folder / "node1/state.wrong").exists()]
-        for image in images[min([unreported, *moved]):]:
+        for number, image in enumerate(images):
+            if number < unreported and not (image.folder / "node1/state.wrong").exists():
+                continue
             with self.subTest(str(image)):
                 put_back(cluster, image.folder)
                 try:
