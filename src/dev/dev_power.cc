@@ -6,42 +6,35 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <vector>
+#include <set>
 
 #include "base/system/file.h"
 #include "base/text/plural.h"
-#include "base/text/text.h"
 #include "node/faults/sync_journal.h"
 
 namespace cairn::dev {
 namespace {
 
-constexpr std::size_t kMaxNamedLosses = 2;
+/// The user may keep other files in a data directory. The node's syncs say nothing about those.
+bool BelongsToNode(const std::string& name) {
+  static const std::set<std::string> kStems = {"LOCK",    "checkpoints", "guard",    "heads",
+                                               "history", "identity",    "joined",   "last",
+                                               "ledger",  "quarantine",  "salvaged", "state"};
+  return kStems.contains(name.substr(0, name.find_first_of(".-")));
+}
 
-/// Names the ledger's files first, and then the others by size, because a start rebuilds them.
-std::string DescribeLosses(node::SyncJournal::Losses losses) {
-  std::erase_if(losses, [](const auto& loss) {
-    const std::string name = std::filesystem::path(loss.first).filename();
-    return name == "LOCK" || name.starts_with("LOG");  // These hold no data.
-  });
-  std::vector<std::pair<std::string, std::uint64_t>> files(losses.begin(), losses.end());
-  std::ranges::stable_sort(files, std::greater(), [](const auto& file) {
-    return std::pair(file.first.starts_with("ledger"), file.second);
-  });
-  std::vector<std::string> parts;
-  for (const auto& [path, bytes] : files) {
-    if (parts.size() == kMaxNamedLosses) {
-      parts.push_back("changes to " + text::Plural(files.size() - parts.size(), "other file"));
-      break;
+std::string DescribeLosses(const node::SyncJournal::Losses& losses) {
+  std::uint64_t ledger_bytes = 0;
+  std::uint64_t other_bytes = 0;
+  for (const auto& [path, bytes] : losses) {
+    const std::string name = std::filesystem::path(path).filename();
+    if (name != "LOCK" && !name.starts_with("LOG")) {  // These hold no data.
+      (path.starts_with("ledger/") ? ledger_bytes : other_bytes) += bytes;
     }
-    parts.push_back(bytes == 0 ? "the name " + path : text::Plural(bytes, "byte") + " of " + path);
   }
-  if (parts.empty()) {
-    return "it had synced all its data";
-  }
-  return (files.front().first.starts_with("ledger") ? "it lost "
-                                                    : "its ledger was synced, but it lost ") +
-         text::JoinWords(parts);
+  return fmt::format("it lost {} of its ledger, and {} of files that it rebuilds",
+                     ledger_bytes == 0 ? "nothing" : text::Plural(ledger_bytes, "unsynced byte"),
+                     text::Plural(other_bytes, "byte"));
 }
 
 }  // namespace
@@ -93,14 +86,19 @@ Result<std::string> DevPower::Discard(NodeId node) {
   // The journal knows nothing of another process's writes, and would discard them all.
   const system::FileDescriptor lock_file(
       ::open((disk.directory + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC));
-  if (LastChangeIn(disk.directory) != disk.changed_at_exit ||
-      (lock_file.valid() && ::flock(lock_file.get(), LOCK_SH | LOCK_NB) != 0)) {
+  if (lock_file.valid() && ::flock(lock_file.get(), LOCK_SH | LOCK_NB) != 0) {
+    return Status::Other(
+        fmt::format("node {} keeps its power, because a process that `cairn dev` did not start "
+                    "uses {}; stop that process first",
+                    node, disk.directory));
+  }
+  if (LastChangeIn(disk.directory) != disk.changed_at_exit) {
     return failure("another process has used " + disk.directory + " since the node stopped");
   }
   // A node that was killed right at its start has neither recorded nor written anything.
   node::SyncJournal syncs(disk.directory, journal);
-  const auto losses =
-      syncs.KnowsDirectory() ? syncs.DiscardUnsynced() : node::SyncJournal::Losses();
+  const auto losses = syncs.KnowsDirectory() ? syncs.DiscardUnsynced(nullptr, BelongsToNode)
+                                             : node::SyncJournal::Losses();
   if (!losses.ok()) {
     return failure(losses.status().message());
   }

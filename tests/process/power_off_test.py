@@ -76,7 +76,8 @@ class PowerOff(_DevTest):
         load = self.start_load("--value-size", "300000")
         self.await_writes(300)  # The ledgers replace their logs by tables meanwhile.
         self.cairn("dev", "kill", 1)
-        self.assertRegex(self.cairn("dev", "power-off", "1,2", 3).err, r"node 1 .* of ledger/")
+        self.assertRegex(self.cairn("dev", "power-off", "1,2", 3).err,
+                         r"node 1 .* unsynced bytes of its ledger")
         self.stop_load(load)
         self.cairn("dev", "start", 1, 2)
         verdict = self.cairn("verify", self.record, "--json", code=6).json
@@ -100,7 +101,10 @@ class PowerOff(_DevTest):
         for words in ((), (2,), (1, 2), ("none",)):
             self.cairn("dev", "power-off", *words, code=2)
         self.assertIsNotNone(self.cairn("dev", "status", "--json").json["nodes"][0]["pid"])
-        self.cairn("dev", "stop", 1)
+        backup = self.folder / "node1/my.backup"
+        self.cairn("backup", backup)
+        self.cairn("dev", "power-off", 1)
+        self.cairn("verify", backup)
         copied = self.folder / "node1/ledger/copied"
         copied.write_text("by the user")
         self.assertIn("another process", self.cairn("dev", "power-off", 1, code=1).err)

@@ -242,10 +242,12 @@ bool SyncJournal::KnowsDirectory() const try {
   return false;
 }
 
-Result<SyncJournal::Losses> SyncJournal::DiscardUnsynced(const Survivors& survivors) try {
+Result<SyncJournal::Losses> SyncJournal::DiscardUnsynced(const Survivors& survivors,
+                                                         const NameFilter& covers) try {
   Losses losses;
-  const Tree synced = ReadTree();
-  RemoveNewNames(synced, &losses);
+  Tree synced = ReadTree();
+  std::erase_if(synced, [&](const auto& entry) { return covers && !covers(*entry.first.begin()); });
+  RemoveNewNames(synced, covers, &losses);
   Restore(synced, directory_, survivors, &losses);
   RecordAll();
   return losses;
@@ -285,12 +287,14 @@ SyncJournal::Tree SyncJournal::ReadTree() const {
   return tree;
 }
 
-void SyncJournal::RemoveNewNames(const Tree& synced, Losses* losses) const {
+void SyncJournal::RemoveNewNames(const Tree& synced, const NameFilter& covers,
+                                 Losses* losses) const {
   std::vector<Path> removed;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(directory_)) {
     const Path path = entry.path().lexically_relative(directory_);
     const std::string id = ObjectId(entry);
-    if (id.empty() || (synced.contains(path) && synced.at(path) == id)) {
+    if (id.empty() || (covers && !covers(*path.begin())) ||
+        (synced.contains(path) && synced.at(path) == id)) {
       continue;
     }
     const bool keeps_data =

@@ -34,6 +34,7 @@ class SyncJournal {
   using Losses = std::map<std::string, std::uint64_t>;
   /// Chooses how many of a file's unsynced bytes happened to reach the disk.
   using Survivors = std::function<std::uint64_t(std::uint64_t unsynced)>;
+  using NameFilter = std::function<bool(const std::string& name)>;
 
   /// The journal covers `directory`, which need not exist yet. It records nothing unless `folder`
   /// exists. If recording fails, it deletes `folder`, so that no incomplete journal is ever used.
@@ -45,9 +46,9 @@ class SyncJournal {
   void RecordAll();
   /// Returns whether a sync of the directory itself is recorded.
   [[nodiscard]] bool KnowsDirectory() const;
-  /// Discards what was not synced, and then records the result as durable.
-  /// Requires: no process writes to the directory.
-  Result<Losses> DiscardUnsynced(const Survivors& survivors = nullptr);
+  /// Discards what was not synced, and then records the result as durable. If `covers` is set, it
+  /// chooses the entries of the directory that this affects. Requires: no process writes there.
+  Result<Losses> DiscardUnsynced(const Survivors& survivors, const NameFilter& covers = nullptr);
   /// Like DiscardUnsynced, but leaves the directory alone, and creates the result at `image`.
   Status CopySynced(const Path& image) const;
 
@@ -65,7 +66,7 @@ class SyncJournal {
   [[nodiscard]] Path LinkOf(const std::string& id) const;
 
   [[nodiscard]] Tree ReadTree() const;
-  void RemoveNewNames(const Tree& synced, Losses* losses) const;
+  void RemoveNewNames(const Tree& synced, const NameFilter& covers, Losses* losses) const;
   void Restore(const Tree& synced, const Path& target, const Survivors& survivors,
                Losses* losses) const;
 
