@@ -5,7 +5,9 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-if(NOT CMAKE_BUILD_TYPE)
+if(NOT PROJECT_IS_TOP_LEVEL)  # Another project builds only what it links, usually cairn::client.
+  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
+elseif(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
 find_program(CCACHE ccache)
@@ -29,7 +31,11 @@ endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 # Headers take most of the compile time, so the sources of a library are compiled as one unit. Such a
 # unit takes up to 1.5 GB. With less than 2 GB for each core, a unit has at most 16 sources.
-option(CMAKE_UNITY_BUILD "Compile several sources as one" ON)
+if(PROJECT_IS_TOP_LEVEL)
+  option(CMAKE_UNITY_BUILD "Compile several sources as one" ON)
+else()
+  set(CMAKE_UNITY_BUILD ON)  # A cache entry would apply to the other project too.
+endif()
 cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
 set(CAIRN_MEMORY_MB ${megabytes} CACHE STRING "Memory for the build; the scripts pass a cgroup's limit")
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
@@ -190,12 +196,19 @@ endforeach()
 add_library(cairn_library STATIC ${library_objects})
 set_target_properties(cairn_library PROPERTIES OUTPUT_NAME cairn EXPORT_NAME client
                       LINKER_LANGUAGE CXX)
-target_include_directories(cairn_library INTERFACE $<INSTALL_INTERFACE:include>)
-target_link_libraries(cairn_library INTERFACE OpenSSL::Crypto Threads::Threads)
+add_library(cairn::client ALIAS cairn_library)
+configure_file(src/client/cairn/client.h include/cairn/client.h COPYONLY)
+target_include_directories(cairn_library INTERFACE $<INSTALL_INTERFACE:include>
+                           $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+target_link_libraries(cairn_library INTERFACE OpenSSL::Crypto Threads::Threads
+                      "$<BUILD_INTERFACE:PkgConfig::ZMQ;PkgConfig::SODIUM;protobuf::libprotobuf>")
 target_compile_features(cairn_library INTERFACE cxx_std_20)
 
 include(scripts/cmake/unity.cmake)
 cairn_generate_unity_sources()
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
 include(scripts/cmake/install.cmake)
 include(scripts/cmake/package.cmake)
 

@@ -7,7 +7,9 @@ find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(Boost 1.74 CONFIG REQUIRED)  # headers only: Asio and Beast
-find_package(GTest REQUIRED)
+if(PROJECT_IS_TOP_LEVEL)
+  find_package(GTest REQUIRED)
+endif()
 find_package(mimalloc QUIET)
 find_package(PkgConfig REQUIRED)
 # Libraries are shared, so that the distribution's security updates arrive without a new build.

@@ -25,37 +25,23 @@ constexpr Micros kWaitForChanges = 600'000;
 }  // namespace
 
 Client::Client(config::Cluster cluster, Options options, Environment environment)
-    : cluster_(std::move(cluster)),
-      options_(options),
-      environment_(std::move(environment)),
-      session_(environment_.random, ops::Session::BaseSource::kByDriver) {
-  CAIRN_CHECK(!cluster_.nodes.empty(), "a cluster has nodes");
-  for (const config::NodeAddress& node : cluster_.nodes) {
-    links_.emplace(node.id, Link(node, &environment_, &view_));
-  }
-  view_.formed = environment_.formed;
-  view_.pin_path = environment_.kept_at;
-  view_.earlier = environment_.earlier;
-  view_.cluster_file = &cluster_;
-  if (environment_.recall_members) {
-    view_.members = environment_.recall_members();
-    view_.has_new_members = true;
-    UpdateLinks(&environment_, &view_, &links_);
-  }
-  CAIRN_CHECK(options_.preferred == 0 || links_.count(options_.preferred) > 0,
+    : shared_(std::make_shared<Shared>(std::move(cluster), std::move(environment))),
+      options_(options) {
+  CAIRN_CHECK(options_.preferred == 0 || loop().links.contains(options_.preferred),
               "the preferred node is one of the cluster");
-  view_.last_good_node = cluster_.nodes[environment_.random() % cluster_.nodes.size()].id;
+}
+
+void Client::Submit(Operation operation, Callback<OperationResult> done) const {
+  shared_->queue.Submit(std::move(operation), options_, /*is_bounded=*/true, std::move(done));
+}
+
+void Client::Close() const {
+  loop().Await<bool>(
+      [this](const Callback<bool>& done) { shared_->queue.Close([done] { done(true); }); });
 }
 
 ops::Session* Client::FreshSession() {
-  const Micros now = environment_.now();
-  if (session_.RenewIfExpired(now) || session_.NeedsFence(now)) {
-    // A new session needs a new base: the known decided slot may be as old as the idle time.
-    for (auto& [node, link] : links_) {
-      link.GreetAgain();
-    }
-  }
-  return &session_;
+  return loop().Invoke([this] { return loop().FreshSession(); });
 }
 
 ops::Timeouts Client::PatientTerms() const {
@@ -63,61 +49,26 @@ ops::Timeouts Client::PatientTerms() const {
 }
 
 OperationResult Client::Drive(ops::Op& op, const std::function<bool()>& output, NodeId node) {
-  OperationResult last;
-  NodeId first = options_.preferred;
+  OpDriver driver(&loop(), options_, &op);
+  driver.last_write = &last_write_;
   for (;;) {
-    const Micros now = environment_.now();
-    const ops::Step step = op.Next(now);
-    switch (step.kind) {
-      case ops::Step::Kind::kCall:
-        first = NextPreferredNode(options_, links_, first, last);
-        std::swap(options_.preferred, first);
-        last = Execute(step.call, node);
-        std::swap(options_.preferred, first);
-        if (last.ok() && std::holds_alternative<api::RangeCall>(*step.call)) {
-          op.OnReply(std::exchange(last.range, {}));
-        } else {
-          op.OnReply(api::Answer{last.code, last.message, last.slot, std::exchange(last.value, {}),
-                                 last.leader, last.revision, api::ChangeRefusal::kNone,
-                                 last.reason});
-        }
-        break;
-      case ops::Step::Kind::kWait:
-        if (node != 0 && !link(node).Connected()) {
-          return last;  // A node that is down builds no index.
-        }
-        environment_.sleep(step.until - std::min(step.until, now));
-        break;
-      case ops::Step::Kind::kOutput:
-        if (!output()) {
-          return last;
-        }
-        break;
-      case ops::Step::Kind::kEnd:
-        last.code = op.status().code();
-        last.message = op.status().message();
-        last.reason = op.status().reason();
-        return last;
+    const auto step = loop().Await<ops::Step>(
+        [&](const Callback<ops::Step>& done) { driver.Run(done, node != 0); });
+    if (step.kind == ops::Step::Kind::kCall) {
+      driver.Deliver(*step.call, ReadPart(std::get<api::RangeCall>(*step.call), node));
+    } else if (step.kind == ops::Step::Kind::kWait && link(node).Connected()) {
+      // A node that is down builds no index.
+      environment().sleep(step.until - std::min(step.until, environment().now()));
+    } else if (step.kind != ops::Step::Kind::kOutput || !output()) {
+      return driver.TakeResult();
     }
   }
 }
 
-OperationResult Client::Execute(api::CallBody* call, NodeId node) {
-  auto* write = std::get_if<api::Write>(call);
-  if (write == nullptr) {
-    return ReadPart(std::get<api::RangeCall>(*call), node);
-  }
-  Request& request = write->request;
-  Exchange exchange(options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.RunCall(api::NameOf(request.op), *call,
-                                            [&] { session_.StampBase(&request, view_.decided); });
-  if (result.ok()) {
-    last_write_ = {.slot = result.slot,
-                   .key = request.key,
-                   .client = request.client,
-                   .sequence = request.sequence};
-  }
-  return result;
+OperationResult Client::Call(const std::string& name, api::CallBody call) {
+  return loop().Await<OperationResult>([&](const Callback<OperationResult>& done) {
+    StartExchange(&loop(), options_, name, &call, done);
+  });
 }
 
 OperationResult Client::Do(const Operation& operation) {
@@ -135,7 +86,9 @@ OperationResult Client::Write(const Operation& operation) {
   if (std::optional<OperationResult> wrong = NotSentError(ValidateOperation(operation))) {
     return *std::move(wrong);
   }
-  ops::Write write(FreshSession(), ToRequest(operation), kTerms);
+  ops::Timeouts timeouts = kTerms;
+  timeouts.deadline = environment().now() + options_.timeout;  // It may wait for earlier writes.
+  ops::Write write(FreshSession(), ToRequest(operation), timeouts);
   OperationResult result = Drive(write, nullptr);
   result.value = std::move(write.answer().value);
   SetResultMessage(operation, &result);
@@ -147,14 +100,30 @@ OperationResult Client::Get(const std::string& key) {
   if (std::optional<OperationResult> wrong = NotSentError(ValidateOperation(get))) {
     return *std::move(wrong);
   }
-  Exchange exchange(options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.RunCall(NameOf(get), api::Read{key});
+  OperationResult result = Call(NameOf(get), api::Read{key});
   SetResultMessage(get, &result);
   return result;
 }
 
 std::vector<OperationResult> Client::Run(const std::vector<Operation>& operations) {
-  return Exchange(options_, &environment_, &links_, &view_).RunBatch(operations, FreshSession());
+  std::vector<OperationResult> results(operations.size());
+  std::size_t open = operations.size() + 1;
+  loop().Await<bool>([&](const Callback<bool>& done) {
+    const auto count_down = [&open, done] {
+      if (--open == 0) {
+        done(true);
+      }
+    };
+    for (std::size_t i = 0; i < operations.size(); ++i) {
+      shared_->queue.Submit(operations[i], options_, /*is_bounded=*/false,
+                            [count_down, slot = &results[i]](OperationResult result) {
+                              *slot = std::move(result);
+                              count_down();
+                            });
+    }
+    count_down();
+  });
+  return results;
 }
 
 OperationResult Client::GetStale(NodeId node, const std::string& key) {
@@ -180,52 +149,63 @@ NodeId Client::LeaderAt(NodeId node) {
 }
 
 Status Client::CheckNode(NodeId node) const {
-  if (links_.count(node) > 0) {
+  if (loop().Invoke([&] { return loop().links.contains(node); })) {
     return Status::Ok();
   }
   std::vector<NodeId> known;
   for (const config::NodeAddress& member : nodes()) {
     known.push_back(member.id);
   }
+  const bool has_table = loop().Invoke([this] { return loop().view.members.has_value(); });
   return Status::Usage("there is no node " + std::to_string(node) + "; " +
-                       (view_.members ? "the cluster" : cluster_.path) + " has " +
+                       (has_table ? "the cluster" : cluster().path) + " has " +
                        text::NodesText(known));
 }
 
 Status Client::FindNode(NodeId node) {
-  if (!links_.contains(node) && node >= 1 && node <= kMaxNodes) {
+  if (!CheckNode(node).ok() && node >= 1 && node <= kMaxNodes) {
     LearnMembers();
   }
   return CheckNode(node);
 }
 
 std::vector<config::NodeAddress> Client::nodes() const {
-  std::vector<config::NodeAddress> addresses;
-  for (const auto& [node, link] : links_) {
-    if (link.is_member()) {
-      addresses.push_back(link.address());
+  return loop().Invoke([this] {
+    std::vector<config::NodeAddress> addresses;
+    for (const auto& [node, link] : loop().links) {
+      if (link.is_member()) {
+        addresses.push_back(link.address());
+      }
     }
-  }
-  return addresses;
+    return addresses;
+  });
 }
 
 Result<api::ReplyBody> Client::Ask(NodeId node, const api::CallBody& body, bool repeat) {
-  UpdateLinks(&environment_, &view_, &links_);
-  if (Status status = CheckNode(node); !status.ok()) {
-    return status;
+  Link* const link = loop().Invoke([&]() -> Link* {
+    loop().FollowMembers();
+    const auto found = loop().links.find(node);
+    return found == loop().links.end() ? nullptr : &found->second;
+  });
+  if (link == nullptr) {
+    const Status unknown = CheckNode(node);
+    return unknown.ok() ? Ask(node, body, repeat) : unknown;
   }
-  Link& link = links_.at(node);
-  link.LeaveFailedAddress();
-  const auto call = [&] { return CallDirectly(link, body, repeat, options_, environment_); };
-  Result<api::ReplyBody> reply = call();
-  if (repeat && link.was_dropped() && link.refusal().code() == Code::kIntegrity) {
+  const auto call = [&] {
+    return loop().Await<DirectReply>([&](const Callback<DirectReply>& done) {
+      link->LeaveFailedAddress();
+      StartDirectCall(&loop(), link, &body, repeat, options_, done);
+    });
+  };
+  DirectReply first = call();
+  if (repeat && first.has_other_key) {
     LearnMembers();  // The other members may know the node's new key.
-    return call();
+    return call().reply;
   }
-  if (!reply.ok() && repeat && link.LeaveFailedAddress()) {
-    return call();
+  if (!first.reply.ok() && repeat && loop().Invoke([link] { return link->LeaveFailedAddress(); })) {
+    return call().reply;
   }
-  return reply;
+  return std::move(first.reply);
 }
 
 bool IsNotReady(const Result<api::ReplyBody>& reply) {
@@ -236,14 +216,14 @@ bool IsNotReady(const Result<api::ReplyBody>& reply) {
 
 Result<api::ReplyBody> Client::AskUntilReady(const std::function<Result<api::ReplyBody>()>& ask,
                                              bool has_answered) const {
-  const Micros deadline = environment_.now() + options_.timeout;
+  const Micros deadline = environment().now() + options_.timeout;
   Result<api::ReplyBody> reply = ask();
   const auto may_come = [&] {
     return IsNotReady(reply) || (has_answered && reply.status().code() == Code::kUnavailable);
   };
-  for (Micros pause = NextBackoff(0); may_come() && environment_.now() + pause < deadline;
+  for (Micros pause = NextBackoff(0); may_come() && environment().now() + pause < deadline;
        pause = NextBackoff(pause)) {
-    environment_.sleep(pause);
+    environment().sleep(pause);
     // A node restarts to mend its disk, and is silent meanwhile.
     if (Result<api::ReplyBody> again = ask(); again.status().code() != Code::kUnavailable) {
       reply = std::move(again);
@@ -253,20 +233,15 @@ Result<api::ReplyBody> Client::AskUntilReady(const std::function<Result<api::Rep
 }
 
 std::vector<NodeReport> Client::StatusOfAll(bool with_others) {
-  return StatusPoll(options_.timeout, &environment_, &links_, &view_).Run(with_others);
+  using Reports = std::vector<NodeReport>;
+  return loop().Await<Reports>([&](const Callback<Reports>& done) {
+    StartStatusPoll(&loop(), options_.timeout, with_others, done);
+  });
 }
 
 OperationResult Client::ReadPart(const api::RangeCall& range, NodeId node) {
   if (!range.stale) {
-    Options options = options_;
-    if (options.preferred == 0 && range.view != api::View::kChanges &&
-        range.to != api::KeyAfter(range.from)) {
-      // The node that has read one part keeps that state for the others. Any node reads as well as the
-      // leader, which has more to do.
-      options.preferred = view_.last_good_node;
-    }
-    Exchange exchange(options, &environment_, &links_, &view_);
-    return exchange.RunCall("get", range);
+    return Call("get", range);
   }
   const bool reads_blocks = range.view == api::View::kAt || range.view == api::View::kVersions;
   if (reads_blocks && (!CheckNode(node).ok() || !link(node).Connected())) {
@@ -378,26 +353,21 @@ OperationResult Client::ReadRevision(const std::string& key) {
 }
 
 OperationResult Client::AskLease(const api::LeaseCall& lease) {
-  Exchange exchange(options_, &environment_, &links_, &view_);
-  return exchange.RunCall("lease request", lease);
+  return Call("lease request", lease);
 }
 
 OperationResult Client::Manage(const api::ManageCall& call) {
-  Exchange exchange(options_, &environment_, &links_, &view_);
-  OperationResult result = exchange.RunCall("command", call);
+  OperationResult result = Call("command", call);
   // An upgrade can't be undone, and a leader that has not refused it may have proposed it.
   if (call.kind == api::ManageCall::Kind::kUpgrade && result.code == Code::kUnavailable &&
-      view_.leader != 0 && result.reason != Reason::kUpgradeRefused) {
+      KnownLeader() != 0 && result.reason != Reason::kUpgradeRefused) {
     result.code = Code::kUnknownOutcome;
     result.message = "the upgrade is not confirmed, but may still be applied: " + result.message;
   }
   return result;
 }
 
-OperationResult Client::Prove(const api::CallBody& call) {
-  Exchange exchange(options_, &environment_, &links_, &view_);
-  return exchange.RunCall("proof request", call);
-}
+OperationResult Client::Prove(const api::CallBody& call) { return Call("proof request", call); }
 
 OperationResult Client::GetEntry(const std::string& key, NodeId node) {
   const Operation get{std::nullopt, key, {}};
@@ -406,7 +376,7 @@ OperationResult Client::GetEntry(const std::string& key, NodeId node) {
   }
   OperationResult result =
       ReadPart({.from = key, .to = api::KeyAfter(key), .stale = node != 0}, node);
-  result.leader = view_.leader;
+  result.leader = KnownLeader();
   if (result.ok() && result.range.entries.empty()) {
     result.code = Code::kNotFound;
     SetResultMessage(get, &result);
@@ -418,7 +388,9 @@ OperationResult Client::GetEntry(const std::string& key, NodeId node) {
 
 Status Client::Hello(NodeId node) {
   const Result<api::Welcome> welcome = Expect<api::Welcome>(Ask(node, api::Hello{}, true));
-  return welcome.ok() ? CheckWelcome(links_.at(node).address(), welcome.value()) : welcome.status();
+  return welcome.ok()
+             ? loop().Invoke([&] { return CheckWelcome(link(node).address(), welcome.value()); })
+             : welcome.status();
 }
 
 Status Client::Reconnect(NodeId node) {
@@ -426,7 +398,7 @@ Status Client::Reconnect(NodeId node) {
     return status;
   }
   options_.preferred = node;
-  links_.at(node).Close();
+  link(node).Close();
   return Hello(node);
 }
 

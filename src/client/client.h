@@ -2,11 +2,13 @@
 // A client of a cluster: puts, deletes and reads that survive the loss of nodes, and calls to
 // single nodes.
 //
-// It is a blocking driver of the ops (api/ops/op.h): they decide what is asked, and the client decides which
-// node is asked (link/exchange.h). All calls are synchronous, and one thread makes them.
+// Each call starts on the client's event loop (link/loop.h), and blocks until it has ended. Copies of
+// a client share the loop, and have their own options. One thread uses a client and all its copies;
+// after Loop::StartThread, each thread may use its own copy.
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +17,8 @@
 #include "api/lease.h"
 #include "api/ops/session.h"
 #include "api/ops/watch.h"
-#include "client/link/exchange.h"
+#include "client/link/outcome.h"
+#include "client/operation_queue.h"
 #include "client/status_poll.h"
 
 namespace cairn::client {
@@ -52,8 +55,12 @@ class Client {
  public:
   /// Requires: a cluster of at least one node; options.preferred one of them, or 0.
   Client(config::Cluster cluster, Options options, Environment environment);
-  Client(const Client&) = delete;
-  Client& operator=(const Client&) = delete;
+
+  [[nodiscard]] Loop& loop() const { return shared_->loop; }
+  /// Queues the operation, and returns at once (operation_queue.h).
+  void Submit(Operation operation, Callback<OperationResult> done) const;
+  /// Ends the queued operations of all copies, as OperationQueue::Close does.
+  void Close() const;
 
   /// Any of the operations below. A transaction's results are in the result's value
   /// (api/transaction_format.h).
@@ -65,8 +72,7 @@ class Client {
   /// Linearizable.
   OperationResult Get(const std::string& key);
   /// Runs many operations at once, in any order, each at most once. The results are in the order of
-  /// the operations. The timeout is for progress: it expires when no operation was settled for that
-  /// long.
+  /// the operations. The timeout is for progress: it restarts when an earlier operation is settled.
   std::vector<OperationResult> Run(const std::vector<Operation>& operations);
   /// Like Get, but result.range has the whole entry. `node`: reads this node's own state, which may be
   /// old; 0: linearizable.
@@ -75,10 +81,10 @@ class Client {
   OperationResult AskLease(const api::LeaseCall& lease);
   /// Has the leader bring about a state of the cluster. The result's value says what holds now.
   OperationResult Manage(const api::ManageCall& call);
-  [[nodiscard]] const Environment& environment() const { return environment_; }
+  [[nodiscard]] const Environment& environment() const { return loop().environment(); }
   /// A random id for a new lease.
   [[nodiscard]] api::LeaseId NewLeaseId() const {
-    return api::LeaseIdFromRandom(environment_.random());
+    return api::LeaseIdFromRandom(environment().random());
   }
   /// Reads this node's own state, which may be old.
   OperationResult GetStale(NodeId node, const std::string& key);
@@ -89,9 +95,11 @@ class Client {
   /// ReceiptCall. It takes a tenth of a second, because a majority must sign.
   OperationResult Prove(const api::CallBody& call);
   /// The hash of block 1, if it is known yet.
-  [[nodiscard]] const std::optional<Hash>& formed() const { return view_.formed; }
+  [[nodiscard]] std::optional<Hash> formed() const {
+    return loop().Invoke([this] { return loop().view.formed; });
+  }
   /// Where this client remembers heads (client/head_store.h); empty: nowhere.
-  [[nodiscard]] const std::string& heads_at() const { return environment_.heads_at; }
+  [[nodiscard]] const std::string& heads_at() const { return environment().heads_at; }
   /// Asks for the receipt of the last request that Put, Del or Do has written. Its slot is 0 if there
   /// is none.
   [[nodiscard]] const api::ReceiptCall& last_write() const { return last_write_; }
@@ -133,8 +141,7 @@ class Client {
   /// stale reads. The result has the status of the op, and the slot, revision and node of the last reply.
   /// Requires: the op has the terms below, and this client's session if it writes.
   OperationResult Drive(ops::Op& op, const std::function<bool()>& output, NodeId node = 0);
-  /// The client tries the nodes for each call until its timeout, so an op does not repeat a call.
-  static constexpr ops::Timeouts kTerms = {.timeout = 0, .past_read_timeout = 0};
+  static constexpr ops::Timeouts kTerms = kDriverTimeouts;
   /// The same for an op that waits for a node to build its index of versions.
   [[nodiscard]] ops::Timeouts PatientTerms() const;
   /// Call it right before the op that writes.
@@ -148,11 +155,6 @@ class Client {
   std::vector<NodeReport> StatusOfAll(bool with_others = false);
   /// Asks the nodes for their table of members.
   void LearnMembers() { (void)StatusOfAll(); }
-  /// The newest table of the chain that a node has reported; null if there is none. It is valid until the
-  /// next call of a node.
-  [[nodiscard]] const Members* members() const {
-    return view_.members ? &view_.members->table : nullptr;
-  }
   /// The members, ascending, at the addresses that this client uses. Until it knows a table, these are the
   /// nodes of its file. Never empty.
   [[nodiscard]] std::vector<config::NodeAddress> nodes() const;
@@ -165,11 +167,12 @@ class Client {
                                        bool has_answered) const;
   /// Usage if another node answers.
   Status Hello(NodeId node);
-  /// Requires: CheckNode(node).ok().
-  [[nodiscard]] Link& link(NodeId node) { return links_.at(node); }
+  /// Requires: CheckNode(node).ok(), and the caller runs the loop.
+  [[nodiscard]] Link& link(NodeId node) const { return loop().links.at(node); }
 
   /// For each operation from now on. Requires: above 0.
   void SetTimeout(Micros timeout) { options_.timeout = timeout; }
+  [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] Micros timeout() const { return options_.timeout; }
   /// Asks `node` first from now on. Requires: CheckNode(node).ok().
   void Prefer(NodeId node) { options_.preferred = node; }
@@ -187,22 +190,29 @@ class Client {
   /// Like CheckNode, but asks for the table before it refuses.
   [[nodiscard]] Status FindNode(NodeId node);
   /// The cluster file, whose nodes need not be the members.
-  [[nodiscard]] const config::Cluster& cluster() const { return cluster_; }
+  [[nodiscard]] const config::Cluster& cluster() const { return loop().cluster(); }
 
  private:
   /// Requires: operation.write.
   OperationResult Write(const Operation& operation);
-  /// Tries the nodes until one settles the call of an op. `node`: as for Drive.
-  OperationResult Execute(api::CallBody* call, NodeId node);
+  /// Tries the nodes until one settles the call.
+  OperationResult Call(const std::string& name, api::CallBody call);
+  [[nodiscard]] NodeId KnownLeader() const {
+    return loop().Invoke([this] { return loop().view.leader; });
+  }
   Status Scan(const api::RangeCall& range, bool descending, NodeId node,
               const std::function<void(const api::Entry& entry)>& visit, RangeRead* read);
 
-  config::Cluster cluster_;
+  struct Shared {
+    Shared(config::Cluster cluster, Environment environment)
+        : loop(std::move(cluster), std::move(environment)) {}
+    ~Shared() { loop.StopThread(); }  // The thread uses the queue.
+    Loop loop;
+    OperationQueue queue{&loop};
+  };
+
+  std::shared_ptr<Shared> shared_;
   Options options_;
-  Environment environment_;
-  Links links_;
-  ClusterView view_;
-  ops::Session session_;
   api::ReceiptCall last_write_;
 };
 

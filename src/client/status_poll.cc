@@ -1,8 +1,13 @@
 #include "client/status_poll.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
 #include <set>
 #include <utility>
+
+#include "client/link/outcome.h"
+#include "client/link/wait_times.h"
 
 namespace cairn::client {
 namespace {
@@ -11,8 +16,6 @@ namespace {
 constexpr Micros kStatusTimeout = 1'000'000;
 /// A shorter timeout for a node that refuses the connection, or that no other node can reach.
 constexpr Micros kStatusConnectTimeout = 400'000;
-/// How long to wait for one node's reply before checking the next node.
-constexpr Micros kStatusReceiveTimeout = 2'000;
 
 void HandleStatusReply(const api::ClientReply& reply, const Status& sender, NodeReport* report,
                        std::map<NodeId, bool>* has_live_link) {
@@ -31,124 +34,146 @@ void HandleStatusReply(const api::ClientReply& reply, const Status& sender, Node
   }
 }
 
-}  // namespace
+using NodeReports = std::map<NodeId, NodeReport>;
 
-std::vector<NodeReport> StatusPoll::Run(bool with_others) {
-  UpdateLinks(environment_, view_, links_);
-  std::vector<NodeId> ids;
-  for (const auto& [node, link] : *links_) {
-    // The known member table may be outdated, so always poll the nodes of the cluster file too.
-    if (link.is_member() || view_->cluster_file->Find(node) != nullptr) {
-      ids.push_back(node);
+/// Asks some nodes at once. Unless `awaits_others` is set, it waits only for members once any node
+/// has reported.
+class StatusRound final : public Task {
+ public:
+  StatusRound(Loop* loop, Micros timeout, const std::vector<NodeId>& nodes, bool awaits_others,
+              Callback<NodeReports> done)
+      : loop_(loop), timeout_(timeout), awaits_others_(awaits_others), done_(std::move(done)) {
+    for (const NodeId node : nodes) {
+      reports_[node] = {node, std::nullopt, "no answer"};
+      unanswered_[node] = false;
     }
   }
-  std::map<NodeId, NodeReport> by_node;
-  for (NodeReport& report : Collect(ids, with_others)) {
-    const NodeId node = report.node;
-    by_node[node] = std::move(report);
+
+  std::optional<Micros> Advance(Micros now) override {
+    bool is_worth_waiting = false;
+    for (auto& [node, is_sent] : unanswered_) {
+      Link& link = loop_->links.at(node);
+      is_sent = is_sent || loop_->Send(link, api::StatusCall{}, this).ok();
+      // A slow name server delays all nodes alike, so don't count its time until a node replies.
+      began_ = !has_report_ && link.IsResolving() ? now : began_;
+      is_worth_waiting |= now < AwaitedUntil(link);
+    }
+    if (is_worth_waiting && now < deadline_) {
+      return std::min(deadline_, now + kConnectionCheckInterval);
+    }
+    for (const auto& [node, is_sent] : unanswered_) {
+      const Link& link = loop_->links.at(node);
+      reports_[node].reason +=
+          link.IsResolving() ? ": its host name is not resolved yet" : link.TriedAddresses();
+    }
+    done_(std::move(reports_));
+    return std::nullopt;
   }
-  PollRemaining(&by_node);
-  std::vector<NodeReport> reports;
-  for (const auto& [node, link] : *links_) {
-    if (link.is_member() || (with_others && view_->cluster_file->Find(node) != nullptr)) {
-      const auto found = by_node.find(node);
-      reports.push_back(found != by_node.end() ? std::move(found->second)
-                                               : NodeReport{node, std::nullopt, "not asked yet"});
+
+  void OnReply(Link& link, api::ClientReply& reply) override {
+    if (unanswered_.erase(link.node()) > 0) {
+      NodeReport& report = reports_[link.node()];
+      HandleStatusReply(reply, link.CheckSender(reply), &report, &has_live_link_);
+      has_report_ = has_report_ || report.report.has_value();
     }
   }
-  return reports;
-}
 
-void StatusPoll::PollRemaining(std::map<NodeId, NodeReport>* reports) {
+ private:
+  Micros AwaitedUntil(Link& link) {
+    const std::optional<KnownMembers>& members = loop_->view.members;
+    if (!awaits_others_ && has_report_ && members && members->table.Find(link.node()) == nullptr) {
+      return 0;
+    }
+    const std::optional<Micros> progress_at = link.ProgressAt();
+    const bool is_likely = !has_report_ || has_live_link_[link.node()];
+    const bool may_run = link.Connected() || progress_at > Micros{0} || (progress_at && is_likely);
+    // A long timeout allows a long round trip, up to the idle time that closes a connection.
+    const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTimeout, 3 * kStatusTimeout);
+    return may_run ? link.RetryAt(began_, is_likely ? step_timeout : kStatusTimeout)
+                   : began_ + kStatusConnectTimeout;
+  }
+
+  Loop* const loop_;
+  const Micros timeout_;
+  const bool awaits_others_;
+  const Callback<NodeReports> done_;
+  Micros began_ = loop_->now();
+  const Micros deadline_ = began_ + timeout_;
+  NodeReports reports_;
+  std::map<NodeId, bool> unanswered_;     // Whether the call to this node is sent.
+  std::map<NodeId, bool> has_live_link_;  // Whether any node reports a live link to this peer.
+  bool has_report_ = false;
+};
+
+/// Asks the members that are new or have moved, and tries the other address of those that failed to
+/// report, or reported from an outdated address.
+void PollRemaining(Loop* loop, Micros timeout, NodeReports reports, Callback<NodeReports> done) {
   // A node is asked again if the table has another address or key for it.
   const auto address_and_key = [](const Link& link) {
     return std::pair(config::NodeText(link.address()), link.address().key);
   };
   std::map<NodeId, std::pair<std::string, std::optional<keys::PublicKey>>> polled_address;
-  for (const auto& [node, report] : *reports) {
-    polled_address[node] = address_and_key(links_->at(node));
+  for (const auto& [node, report] : reports) {
+    polled_address[node] = address_and_key(loop->links.at(node));
   }
-  UpdateLinks(environment_, view_, links_);
+  loop->FollowMembers();
   std::vector<NodeId> ids;
   std::set<NodeId> switched;
-  for (auto& [node, link] : *links_) {
-    const Member* const member = view_->members ? view_->members->table.Find(node) : nullptr;
+  for (auto& [node, link] : loop->links) {
+    const Member* const member =
+        loop->view.members ? loop->view.members->table.Find(node) : nullptr;
     if (member == nullptr) {
       continue;
     }
     if (polled_address[node] != address_and_key(link)) {
       ids.push_back(node);
-    } else if (const std::optional<api::StatusReport>& first = reports->at(node).report;
+    } else if (const std::optional<api::StatusReport>& first = reports.at(node).report;
                (!first || RunsAtOtherAddress(*first, *member)) && link.TryOtherAddress()) {
       ids.push_back(node);
       switched.insert(node);
     }
   }
-  for (NodeReport& report : Collect(ids, true)) {
-    const NodeId node = report.node;
-    if (report.report || !switched.contains(node)) {
-      (*reports)[node] = std::move(report);
-    } else {
-      links_->at(node).TryOtherAddress();
+  auto merge = [loop, switched, reports = std::move(reports),
+                done = std::move(done)](NodeReports second) mutable {
+    for (auto& [node, report] : second) {
+      if (report.report || !switched.contains(node)) {
+        reports[node] = std::move(report);
+      } else {
+        loop->links.at(node).TryOtherAddress();
+      }
     }
-  }
-  UpdateLinks(environment_, view_, links_);
+    loop->FollowMembers();
+    done(std::move(reports));
+  };
+  loop->Start(std::make_unique<StatusRound>(loop, timeout, ids, true, std::move(merge)));
 }
 
-std::vector<NodeReport> StatusPoll::Collect(const std::vector<NodeId>& ids, bool awaits_others) {
-  std::vector<NodeReport> reports;
-  reports.reserve(ids.size());
-  for (const NodeId node : ids) {
-    reports.push_back({node, std::nullopt, "no answer"});
-  }
-  const Micros deadline = environment_->now() + timeout_;
-  Micros began = environment_->now();
-  std::map<NodeId, std::uint64_t> sent;
-  std::set<NodeId> answered;
-  std::map<NodeId, bool> has_live_link;  // Whether any node reports a live link to this peer.
-  bool has_report = false;
-  // A long timeout allows a long round trip, up to the idle time that closes a connection.
-  const Micros step_timeout = std::clamp(timeout_ / 5, kStatusTimeout, 3 * kStatusTimeout);
-  for (bool worth_waiting = true; worth_waiting && environment_->now() < deadline;) {
-    worth_waiting = false;
-    for (NodeReport& report : reports) {
-      Link& link = links_->at(report.node);
-      if (answered.count(report.node) > 0) {
-        continue;
-      }
-      if (sent.count(report.node) == 0) {
-        if (const Result<std::uint64_t> id = link.Send(api::StatusCall{}); id.ok()) {
-          sent[report.node] = id.value();
-        }
-      }
-      // A slow name server delays all nodes alike, so don't count its time until a node replies.
-      if (!has_report && link.IsResolving()) {
-        began = environment_->now();
-      }
-      const std::optional<api::ClientReply> reply =
-          link.Receive(std::min(deadline, environment_->now() + kStatusReceiveTimeout));
-      const auto id = sent.find(report.node);
-      if (reply && id != sent.end() && (id->second == reply->id || reply->id == 0)) {
-        HandleStatusReply(*reply, link.CheckSender(*reply), &report, &has_live_link);
-        answered.insert(report.node);
-        has_report = has_report || report.report.has_value();
-      } else if (awaits_others || !has_report || !view_->members ||
-                 view_->members->table.Find(report.node) != nullptr) {
-        const std::optional<Micros> progress_at = link.ProgressAt();
-        const bool likely = !has_report || has_live_link[report.node];
-        const bool may_run = link.Connected() || progress_at > Micros{0} || (progress_at && likely);
-        const Micros retry_at = link.RetryAt(began, likely ? step_timeout : kStatusTimeout);
-        worth_waiting |= environment_->now() < (may_run ? retry_at : began + kStatusConnectTimeout);
-      }
+}  // namespace
+
+void StartStatusPoll(Loop* loop, Micros timeout, bool with_others,
+                     Callback<std::vector<NodeReport>> done) {
+  loop->FollowMembers();
+  std::vector<NodeId> ids;
+  for (const auto& [node, link] : loop->links) {
+    // The known member table may be outdated, so always poll the nodes of the cluster file too.
+    if (link.is_member() || loop->cluster().Find(node) != nullptr) {
+      ids.push_back(node);
     }
   }
-  for (NodeReport& report : reports) {
-    if (const Link& link = links_->at(report.node); !answered.contains(report.node)) {
-      report.reason +=
-          link.IsResolving() ? ": its host name is not resolved yet" : link.TriedAddresses();
+  const auto list = [loop, with_others, done = std::move(done)](NodeReports by_node) {
+    std::vector<NodeReport> reports;
+    for (const auto& [node, link] : loop->links) {
+      if (link.is_member() || (with_others && loop->cluster().Find(node) != nullptr)) {
+        reports.push_back(
+            std::move(by_node.try_emplace(node, NodeReport{node, std::nullopt, "not asked yet"})
+                          .first->second));
+      }
     }
-  }
-  return reports;
+    done(std::move(reports));
+  };
+  loop->Start(std::make_unique<StatusRound>(
+      loop, timeout, ids, with_others,
+      [=](NodeReports first) { PollRemaining(loop, timeout, std::move(first), list); }));
 }
 
 }  // namespace cairn::client

@@ -1,12 +1,11 @@
 #pragma once
 // Collects the status reports of all nodes at once, for Client::StatusOfAll.
 
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "client/link/exchange.h"
+#include "client/link/loop.h"
 
 namespace cairn::client {
 
@@ -21,26 +20,9 @@ struct NodeReport {
   bool is_starting = false;
 };
 
-class StatusPoll {
- public:
-  /// The pointers are not owned. `timeout` applies to each of the two rounds of calls.
-  StatusPoll(Micros timeout, const Environment* environment, Links* links, ClusterView* view)
-      : timeout_(timeout), environment_(environment), links_(links), view_(view) {}
-
-  /// Returns the reports as Client::StatusOfAll describes them.
-  std::vector<NodeReport> Run(bool with_others);
-
- private:
-  /// Unless `awaits_others` is set, waits only for members once any node has reported.
-  std::vector<NodeReport> Collect(const std::vector<NodeId>& ids, bool awaits_others);
-  /// Polls new or moved members, and tries the alternative address of those that failed to report
-  /// or reported from an outdated address.
-  void PollRemaining(std::map<NodeId, NodeReport>* reports);
-
-  Micros timeout_;
-  const Environment* environment_;
-  Links* links_;
-  ClusterView* view_;
-};
+/// Collects the reports as Client::StatusOfAll describes them. `timeout` applies to each of the two
+/// rounds of calls.
+void StartStatusPoll(Loop* loop, Micros timeout, bool with_others,
+                     Callback<std::vector<NodeReport>> done);
 
 }  // namespace cairn::client

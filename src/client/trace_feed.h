@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/link/route.h"
+#include "client/link/loop.h"
 
 namespace cairn::client {
 
@@ -51,14 +51,12 @@ class TraceFeed {
     std::uint64_t last_event = 0;
   };
   void AddSources();
-  void SendPoll(Source& source, std::vector<Update>* updates);
-  void HandleReply(Source& source, const api::ClientReply& reply, std::vector<Update>* updates);
+  void SendPoll(Source& source);
+  void HandleReply(Source& source, const api::ClientReply& reply);
 
-  Environment environment_;
-  config::Cluster cluster_;
-  ClusterView view_;
-  Links links_;
-  bool follows_members_;
+  Loop loop_;
+  std::vector<NodeId> chosen_;  // Empty for all members.
+  std::vector<Update> updates_;
   std::uint32_t kinds_;
   Micros began_;
   std::map<NodeId, Source> sources_;

@@ -81,8 +81,7 @@ Result<std::string_view> ItemFetcher::Next() {
       if (now_() >= *deadline) {
         return CombinedError();
       }
-      client_->link(node()).Listen(now_() + kFetchPollInterval,
-                                   [](const api::ClientReply&) { return false; });
+      client_->environment().sleep(kFetchPollInterval);
     }
     SwitchNode();
   }

@@ -1,6 +1,7 @@
 """The program and the client library as others get them: installed, built against, and run."""
 
 import gzip
+import os
 import pathlib
 import re
 import subprocess
@@ -48,6 +49,21 @@ class Install(SharedClusterTest):
         )
         self.run_here("cmake", "--build", "build")
         self.serves("build/example")
+
+    def test_a_project_includes_the_source_tree_and_gets_only_the_library(self):
+        """CAIRN_BUILD_SUBPROJECT=1 also compiles the project, which takes minutes."""
+        text = (EXAMPLE / "CMakeLists.txt").read_text("utf-8").replace(
+            "find_package(cairn REQUIRED)",
+            f'include(FetchContent)\nFetchContent_Declare(cairn SOURCE_DIR "{ROOT}")\n'
+            "FetchContent_MakeAvailable(cairn)").replace("main.cc", f'"{EXAMPLE}/main.cc"')
+        (self.directory / "CMakeLists.txt").write_text(text, "utf-8")
+        self.run_here("cmake", "-G", "Ninja", "-S", ".", "-B", "build")
+        plan = self.run_here("ninja", "-C", "build", "-t", "commands")
+        self.assertRegex(plan, r"-o example .*libcairn\.a.*zmq")
+        self.assertNotRegex(plan, r"cairn_(node|storage|cli)\b|gtest")
+        if os.environ.get("CAIRN_BUILD_SUBPROJECT"):
+            self.run_here("ninja", "-C", "build")
+            self.serves("build/example")
 
     def test_a_program_finds_it_by_pkg_config(self):
         (pc,) = self.prefix.rglob("cairn.pc")

@@ -176,9 +176,8 @@ client::Environment RealClient::MakeEnvironment() {
   environment.now = [this] { return Now(); };
   environment.sleep = [this](Micros pause) { Wait(world_->now() + pause); };
   environment.random = [this] { return random_.Next() | 1; };
-  environment.wait = [this](const std::vector<client::Transport*>& /*transports*/, Micros until) {
-    Wait(until);
-  };
+  environment.wait = [this](const std::vector<client::Transport*>& /*transports*/, Micros until,
+                            int /*wakeup*/) { Wait(until); };
   return environment;
 }
 

@@ -118,7 +118,8 @@ Step Write::Prepare(Micros now) {
   if (!AssignSequence(now)) {
     const Micros poll_at =
         now + std::clamp((now - started_at_) / 2, kMinPollInterval, kMaxPollInterval);
-    return poll_at < call_deadline_
+    // A driver with its own timeout ends the earlier writes in time.
+    return poll_at < call_deadline_ || timeouts().timeout == 0
                ? Step{.kind = Step::Kind::kWait, .until = poll_at}
                : FailUnsent(Status::Unavailable("earlier writes of this client are still open"));
   }

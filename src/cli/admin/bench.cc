@@ -9,11 +9,13 @@
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "api/ops/delete_range.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
+#include "base/system/clock.h"
 #include "base/system/progress.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
@@ -21,6 +23,7 @@
 #include "cli/common/invocation.h"
 #include "cli/load/report.h"
 #include "cli/locks/interrupt.h"
+#include "client/library/library.h"
 #include "client/membership_view.h"
 #include "health/summary.h"
 #include "net/wire/tcp.h"
@@ -101,8 +104,10 @@ class Bench {
   Status RunSeries(const load::LoadOptions& options);
   Result<load::BenchRun> RunOnce(const std::string& op, const load::LoadOptions& options,
                                  int number);
-  Result<load::LoadOptions> MakeOptions(Micros timeout, const health::Summary& summary) const;
+  Result<load::LoadOptions> MakeOptions(const health::Summary& summary) const;
   [[nodiscard]] load::LoadOptions WithClients(std::uint32_t clients) const;
+  /// Opens a client of the library for each connection whose node has answered.
+  Result<load::LoadTarget> Connect(load::LoadOptions* options) const;
   Status Fill(load::LoadOptions options);
   void Print(const load::BenchRun& run);
 
@@ -112,6 +117,8 @@ class Bench {
   GlobalOptions global_;
   config::Cluster cluster_file_;
   config::Cluster cluster_;  // cluster_file_, with the current members as its nodes
+  Micros timeout_ = 0;
+  std::vector<client::NodeReport> reports_;  // From before the first run.
   load::LoadOptions options_;
   std::optional<RecordWriter> record_;
   bool has_written_ = false;
@@ -123,6 +130,9 @@ Status Bench::Prepare() {
     if (args_.clients.size() > 1) {
       return Status::Usage("--record makes one run, so give --clients one number");
     }
+    if (args_.record == "-") {
+      return Status::Usage("--record needs the name of a file");
+    }
     CatchInterrupts();
   }
   Result<config::Cluster> loaded = LoadClientCluster(global_);
@@ -130,6 +140,7 @@ Status Bench::Prepare() {
   const Result<Micros> timeout = ResolveTimeout(global_);
   CAIRN_RETURN_IF_ERROR(timeout.status());
   cluster_file_ = std::move(loaded).value();
+  timeout_ = timeout.value();
   client::Client client(cluster_file_, {.timeout = timeout.value()},
                         streams_.environment(cluster_file_));
   if (!args_.record.empty()) {
@@ -138,9 +149,10 @@ Status Bench::Prepare() {
     CAIRN_RETURN_IF_ERROR(record.status());
     record_ = std::move(record).value();
   }
-  const health::Summary summary = health::Summarize(client.StatusOfAll());
+  reports_ = client.StatusOfAll();
+  const health::Summary summary = health::Summarize(reports_);
   cluster_ = client::ClusterWithCurrentMembers(client);
-  Result<load::LoadOptions> options = MakeOptions(timeout.value(), summary);
+  Result<load::LoadOptions> options = MakeOptions(summary);
   CAIRN_RETURN_IF_ERROR(options.status());
   options_ = std::move(options).value();
   return !record_ && (args_.fill || options_.op != load::LoadOp::kGet) ? ChooseKeys(&client)
@@ -189,7 +201,7 @@ Status Bench::ChooseKeys(client::Client* client) {
                    ", which no benchmark has written; delete that key, or leave out --keep");
 }
 
-Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const health::Summary& summary) const {
+Result<load::LoadOptions> Bench::MakeOptions(const health::Summary& summary) const {
   load::LoadOptions options = options_;
   options.op = ParseLoadOp(args_.op);
   options.rate = args_.rate;
@@ -197,8 +209,7 @@ Result<load::LoadOptions> Bench::MakeOptions(Micros timeout, const health::Summa
   options.value_size = args_.value_size;
   options.warmup = ToMicros(args_.warmup);
   options.duration = ToMicros(args_.seconds);
-  options.timeout = timeout;
-  net::RaiseFileLimit();  // Each connection takes four descriptors.
+  net::RaiseFileLimit();  // Each connection takes about ten descriptors.
   for (const std::string& node_arg : args_.nodes) {
     if (node_arg == "all" || (record_ && node_arg == "leader" && summary.leader == 0)) {
       for (const config::NodeAddress& node : cluster_.nodes) {
@@ -269,8 +280,7 @@ Status Bench::DeleteKeys() {
     return Status::Ok();
   }
   const std::string& prefix = options_.prefixes.write;
-  client::Client client(cluster_file_, {.timeout = options_.timeout},
-                        streams_.environment(cluster_file_));
+  client::Client client(cluster_file_, {.timeout = timeout_}, streams_.environment(cluster_file_));
   ops::DeleteRange op(client.FreshSession(), {.keys = {prefix, api::EndOfPrefix(prefix)}},
                       client.PatientTerms());
   const client::OperationResult result = client.Drive(op, [] { return true; });
@@ -308,10 +318,61 @@ Status Bench::Fill(load::LoadOptions options) {
   return error == Code::kOk ? Status::Ok() : Status(error, "--fill could not write every key");
 }
 
+Result<load::LoadTarget> Bench::Connect(load::LoadOptions* options) const {
+  const auto clients = std::make_shared<std::vector<std::unique_ptr<Client>>>();
+  std::vector<client::Loop*> loops;
+  Status refusal = Status::Unavailable(text::NodesText(options->nodes) +
+                                       " did not answer; `cairn status` shows the nodes");
+  for (std::size_t i = 0; i < options->connections; ++i) {
+    const NodeId node = options->nodes[i % options->nodes.size()];
+    const auto report = std::ranges::find(reports_, node, &client::NodeReport::node);
+    if (report != reports_.end() && report->refused != Code::kOk) {
+      refusal = {report->refused, report->reason};
+    } else if (record_ || client::FindReport(reports_, node) != nullptr) {
+      client::Client inner(cluster_, {.timeout = timeout_, .preferred = node},
+                           streams_.environment(cluster_file_));
+      loops.push_back(&inner.loop());
+      Result<std::unique_ptr<Client>> opened = Client::Impl::Open(std::move(inner));
+      CAIRN_RETURN_IF_ERROR(opened.status());
+      clients->push_back(std::move(opened).value());
+    }
+  }
+  options->connections = clients->size();
+  if (clients->empty()) {
+    return refusal;
+  }
+  return load::LoadTarget{
+      .run =
+          [clients](std::size_t connection, Client::Operation operation,
+                    std::function<void(Client::Reply)> done) {
+            (*clients)[connection]->RunAsync(std::move(operation), std::move(done));
+          },
+      .close =
+          [clients] {
+            // Each client may take a second to end its operations, so they do that side by side.
+            std::vector<std::jthread> closers;
+            for (std::unique_ptr<Client>& client : *clients) {
+              closers.emplace_back([&client] { client.reset(); });
+            }
+          },
+      .retries =
+          [loops] {
+            std::uint64_t sum = 0;
+            for (client::Loop* loop : loops) {
+              sum += loop->Invoke([loop] { return loop->retransmissions; });
+            }
+            return sum;
+          },
+      .now = system::MonotonicNow,
+      .sleep = [](Micros pause) { std::this_thread::sleep_for(std::chrono::microseconds(pause)); }};
+}
+
 Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOptions& options,
                                       int number) {
   load::BenchRun run{op, options, number, {}, 0};
-  load::LoadGenerator load(cluster_, options, streams_.environment(cluster_file_));
+  load::LoadOptions connected = options;
+  const Result<load::LoadTarget> target = Connect(&connected);
+  CAIRN_RETURN_IF_ERROR(target.status());
   system::ProgressLine line(streams_.err == &std::cerr ? system::ProgressLine::Terminal() : nullptr,
                             0);
   const auto show_progress = [&](const load::LoadProgress& progress) {
@@ -319,12 +380,12 @@ Result<load::BenchRun> Bench::RunOnce(const std::string& op, const load::LoadOpt
   };
   const Micros cpu = CpuTime();
   const auto start_time = std::chrono::steady_clock::now();
-  Result<load::LoadResult> result = load.Run(show_progress);
+  run.result =
+      load::LoadGenerator(connected, target.value(), system::RandomBits()).Run(show_progress);
+  run.result.connections = connected.connections;
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - start_time;
   run.cpu = static_cast<double>(CpuTime() - cpu) / 1e6 / std::max(elapsed.count(), 1e-6);
-  CAIRN_RETURN_IF_ERROR(result.status());
   has_written_ = has_written_ || options.op != load::LoadOp::kGet;
-  run.result = std::move(result).value();
   return run;
 }
 

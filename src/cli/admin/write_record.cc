@@ -111,14 +111,13 @@ Result<RecordWriter> RecordWriter::Create(const std::string& path, const std::st
   return writer;
 }
 
-void RecordWriter::Add(const Request& request, Code code, Slot slot) {
+void RecordWriter::Add(const Client::Operation& put, Code code, Slot slot) {
   if (code == Code::kOk) {
     ++acknowledged_;
-    buffer_ +=
-        fmt::format("acknowledged {} {:016x} {}\n", request.key, RecordedHash(request.value), slot);
+    buffer_ += fmt::format("acknowledged {} {:016x} {}\n", put.key, RecordedHash(put.value), slot);
   } else if (code == Code::kUnknownOutcome) {
     ++unknown_;
-    buffer_ += fmt::format("unknown {} {:016x}\n", request.key, RecordedHash(request.value));
+    buffer_ += fmt::format("unknown {} {:016x}\n", put.key, RecordedHash(put.value));
   }
   if (buffer_.size() >= kRecordChunkBytes && status_.ok()) {
     status_ = file_.Append(std::exchange(buffer_, {}));

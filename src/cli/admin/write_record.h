@@ -13,7 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/common/block.h"
+#include "base/common/types.h"
+#include "client/cairn/client.h"
 #include "offline/output_file.h"
 
 namespace cairn::cli {
@@ -45,7 +46,7 @@ class RecordWriter {
   /// First replaces the file by an unfinished record, so that a killed run leaves no older one.
   static Result<RecordWriter> Create(const std::string& path, const std::string& prefix);
 
-  void Add(const Request& request, Code code, Slot slot);
+  void Add(const Client::Operation& put, Code code, Slot slot);
   /// Puts the whole record in place.
   Status Finish();
 

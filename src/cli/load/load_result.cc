@@ -94,8 +94,6 @@ void LoadRecorder::RecordFailure(Code code, Micros due, Micros now) {
 
 void LoadRecorder::RecordNotFound(Micros now) { result_.not_found += IsMeasured(now) ? 1 : 0; }
 
-void LoadRecorder::RecordRetry(Micros now) { result_.retries += IsMeasured(now) ? 1 : 0; }
-
 void LoadRecorder::RecordNotStarted(Micros due) {
   if (IsMeasured(due)) {
     ++result_.late;

@@ -55,7 +55,7 @@ struct LoadResult {
   std::uint64_t retries = 0;    ///< Transmissions after the first one of an operation.
   std::uint64_t late = 0;       ///< Open loop: due in the interval but never started.
   Micros longest_gap = 0;       ///< Longest time in the interval without a success.
-  std::size_t connections = 0;  ///< Connections that were ready at the start.
+  std::size_t connections = 0;  ///< Connections whose nodes answered at the start.
 
   [[nodiscard]] double Throughput() const;  ///< Operations per second.
   [[nodiscard]] std::uint64_t ErrorCount() const;
@@ -70,7 +70,6 @@ class LoadRecorder {
   void RecordSuccess(Micros due, Micros now);
   void RecordFailure(Code code, Micros due, Micros now);
   void RecordNotFound(Micros now);
-  void RecordRetry(Micros now);
   /// Records an operation that was due but had not started when the run ended.
   void RecordNotStarted(Micros due);
   /// Sets the end of the measured interval, if that was not known at the start.

@@ -92,7 +92,7 @@ std::string FormatBenchRemarks(const BenchRun& run) {
     text += Pluralize(result.not_found, "read", "reads") +
             " found no key; --fill puts every key of the key space first\n";
   }
-  if (result.late > 0) {
+  if (result.late > 0 && run.options.op != LoadOp::kRecord) {  // A recorded run expects outages.
     text += Pluralize(result.late, "operation was", "operations were") +
             " due but never begun: the rate is too high for the cluster or for these clients\n";
   }

@@ -15,9 +15,9 @@ Workload::Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::u
   CAIRN_CHECK(keys_ > 0, "a key space has keys");
 }
 
-std::optional<LoadOperation> Workload::Next() {
+LoadOperation Workload::Next() {
   if (op_ == LoadOp::kFill || op_ == LoadOp::kRecord) {
-    return filled_ == keys_ ? std::nullopt : std::optional<LoadOperation>({true, filled_++});
+    return {true, filled_++};
   }
   const std::uint64_t bits = random_();
   const bool is_write = op_ == LoadOp::kPut || (op_ == LoadOp::kMix && (bits >> 63) == 0);

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <cstring>
-#include <optional>
 #include <random>
 #include <string>
 #include <string_view>
@@ -54,8 +53,7 @@ class Workload {
   Workload(LoadOp op, std::uint64_t keys, std::size_t value_size, std::uint64_t seed,
            KeyPrefixes prefixes = {});
 
-  /// Returns the next operation, or nullopt once kFill has put every key.
-  std::optional<LoadOperation> Next();
+  LoadOperation Next();
 
   /// Sets `key` to a name such as "bench-0000000042".
   void SetKey(const LoadOperation& operation, std::string* key) const;

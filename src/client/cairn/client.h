@@ -6,8 +6,9 @@
 //     if (client == nullptr) { … report error … }
 //     if (const auto put = client->Put("key", "value"); !put.ok()) { … report put.message … }
 //
-// A Client is thread-safe, and has its own background threads and connections. Every write is
-// applied at most once, however often the client resends it. A write whose outcome can't be
+// A Client is thread-safe, and has its own background threads and connections. A call that
+// waits, such as Next, delays no other call. Every write is applied
+// at most once, however often the client resends it. A write whose outcome can't be
 // determined is always reported as kUnknown.
 //
 // Concurrent operations are applied in any order. If the order matters, wait for the first reply
@@ -36,7 +37,7 @@ class Client {
     /// ~/.config.
     std::string key_file = {};
     /// The timeout for one operation, including all retries. For concurrent operations, it restarts
-    /// whenever one of them finishes.
+    /// whenever an earlier one finishes.
     std::chrono::microseconds timeout = std::chrono::seconds(5);
     /// The node to try first; 0 means any.
     unsigned preferred_node = 0;
@@ -256,7 +257,8 @@ class Client {
   /// Creates a client, which connects on its first operation. Returns null and sets `error` if the
   /// options, the cluster file or the key file are invalid.
   static std::unique_ptr<Client> Open(const Options& options, std::string* error);
-  /// Waits for operations in flight. Operations that were not yet sent fail with kUnavailable.
+  /// Ends the client's operations: those in flight get a second to finish, and the others fail with
+  /// kUnavailable. Leases, and a Lock that waits, continue.
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -265,13 +267,13 @@ class Client {
   /// Returns kNotFound if the key did not exist.
   Reply Del(const std::string& key);
   /// Deletes any number of keys in one transaction, and sets `deleted`, if not null, to their
-  /// count, which may be 0. Blocks this client's other operations.
+  /// count, which may be 0.
   Reply DelRange(const Keys& keys, std::uint64_t* deleted = nullptr);
   /// Reads linearizably: the read sees every write that was acknowledged before it began.
   Reply Get(const std::string& key);
   /// Visits the keys in [first, end) in byte order, all at one revision. An empty `end` is
   /// unbounded; `Range(prefix, EndOfPrefix(prefix), …)` visits the keys with a prefix. `visit` runs
-  /// on the client's thread, and must neither wait for this client nor throw.
+  /// on the caller's thread.
   Reply Range(const std::string& first, const std::string& end,
               const std::function<void(const Entry&)>& visit);
   struct RangeOptions {
@@ -293,8 +295,8 @@ class Client {
   std::future<TransactionReply> TransactAsync(const Transaction& transaction);
 
   /// Like Put, and sets `receipt` to a file that proves offline, to anybody, that the put was
-  /// decided (docs/use/proofs.md). Takes up to 0.1 s longer, because a majority must sign, and
-  /// blocks this client's other operations. If only the receipt fails, the reply is ok, `receipt`
+  /// decided (docs/use/proofs.md). Takes up to 0.1 s longer, because a majority must sign.
+  /// If only the receipt fails, the reply is ok, `receipt`
   /// is empty, and the message gives the reason; call Receipt later.
   Reply Put(const std::string& key, const std::string& value, std::string* receipt);
   /// Fetches the receipt of the key's last write. Returns kNotFound if there is no such key.
@@ -351,7 +353,7 @@ class Client {
   struct LeaseOptions {
     /// The time to live: how long the lease lasts without a renewal. From 1 s to 365 days.
     std::chrono::seconds life = std::chrono::seconds(10);
-    /// Called once, on the lease's thread, if the lease is lost. It must not destroy the lease.
+    /// Called once, on a thread of its own, if the lease is lost. It must not destroy the lease.
     std::function<void()> lost = nullptr;
   };
   /// Creates a lease that renews itself, and sets `lease` on success. Keys that are put with its id
@@ -379,8 +381,7 @@ class Client {
   Reply Leases(std::vector<LeaseState>* leases);
 
   /// Sets `changes` to the next changes, in order, and advances `watch`. Waits up to 0.6 s for the
-  /// first change, so an empty result is normal. This blocks the client's other operations; use a
-  /// separate client to watch. After an error, call again: no change is missed. Only kCompacted is
+  /// first change, so an empty result is normal. After an error, call again: no change is missed. Only kCompacted is
   /// permanent; the reply's revision is then the first whose changes can be read.
   ///
   /// If `previous` is not null, it gets each change's previous entry, or nullopt if the change
@@ -397,7 +398,7 @@ class Client {
   /// 65,536 operations or would exceed 64 MiB.
   std::future<Reply> RunAsync(Operation operation);
   /// Calls `done` exactly once: on the client's thread, or on the caller's if the operation was not
-  /// sent. `done` must neither wait for this client nor throw.
+  /// sent. `done` must not throw or wait for this client. While it runs, the client's other calls wait.
   void RunAsync(Operation operation, std::function<void(Reply)> done);
 
   /// The retention policy: which blocks a cluster keeps (docs/operate/disk.md).
@@ -419,7 +420,7 @@ class Client {
   /// Deletes all blocks decided so far, whatever the policy, and with them all old revisions. The
   /// current keys stay. Returns when the cluster has agreed on a checkpoint, whose slot is in the
   /// reply; the nodes free the space afterwards. Returns kUnknown if the timeout `patience`
-  /// expires; the prune may still happen. Admins only. Blocks this client's other operations.
+  /// expires; the prune may still happen. Admins only.
   Reply Prune(std::chrono::microseconds patience = std::chrono::hours(1));
 
   /// A node's address, as in its [[node]] table in the cluster file (docs/operate/members.md).
@@ -448,8 +449,7 @@ class Client {
   /// Sets `membership` on success. Returns kUnavailable if there is no majority.
   Reply ListMembers(Membership* membership);
 
-  // The next four methods require an admin, and block this client's other operations. If one is
-  // refused, the message says what to do. kUnknown means that the timeout (`patience`, or else the
+  // The next four methods require an admin. If one is refused, the message says what to do. kUnknown means that the timeout (`patience`, or else the
   // client's) expired and the change may still happen; it is safe to call again.
 
   /// Adds a node; start it with a cluster file that has the cluster key. Unless it is a `learner`,
@@ -465,9 +465,8 @@ class Client {
   /// Returns the status of all members, by id. Waits about a second for unreachable nodes.
   std::vector<NodeStatus> Status();
   /// Verifies and visits the blocks first..last of a node's chain, in order. Node 0 means any node
-  /// that replies. Stops early, with kOk, at the end of the chain. `visit` runs on the client's
-  /// thread, and must neither wait for this client nor throw. This blocks the client's other
-  /// operations; use a separate client to read a long chain.
+  /// that replies. Stops early, with kOk, at the end of the chain. `visit` runs on the caller's
+  /// thread.
   Reply Chain(unsigned node, std::uint64_t first, std::uint64_t last,
               const std::function<void(const Block&)>& visit);
 
@@ -478,8 +477,8 @@ class Client {
   std::unique_ptr<Impl> impl_;
 };
 
-/// A lease that renews itself after each third of its time to live, through any node. It has its
-/// own thread and connections, so it may outlive the Client that created it. It is thread-safe.
+/// A lease that renews itself after each third of its time to live, through any node. The leases
+/// of a Client share one thread and its connections, and may outlive the Client. It is thread-safe.
 class Lease {
  public:
   /// Revokes the lease, which deletes its keys. Waits at most a third of the time to live; if no

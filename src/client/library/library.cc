@@ -9,6 +9,7 @@
 #include "api/range.h"
 #include "api/transaction_format.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/keys/key.h"
 #include "client/admin.h"
 #include "client/library/proofs.h"
@@ -41,14 +42,18 @@ cairn::Status ValidateLeaseTtl(std::chrono::seconds ttl) {
              : cairn::Status::Ok();
 }
 
-/// Creates a lease with its own connections, and sets `lease` if `acquire` succeeds.
-Client::Reply CreateLease(const Client::Impl& impl, const Client::LeaseOptions& options,
+/// Creates a lease, and sets `lease` if `acquire` succeeds.
+Client::Reply CreateLease(Client::Impl& impl, const Client::LeaseOptions& options,
                           std::unique_ptr<Lease>* lease,
                           const std::function<Status(Lease::Impl&)>& acquire) {
   if (const Status valid = ValidateLeaseTtl(options.life); !valid.ok()) {
     return ToPublicReply(valid);
   }
-  auto held = std::make_unique<Lease::Impl>(impl.NewClient(), options.life, options.lost);
+  const Result<client::Client> client = impl.LeaseClient();
+  if (!client.ok()) {
+    return ToPublicReply(client.status());
+  }
+  auto held = std::make_unique<Lease::Impl>(client.value(), options.life, options.lost);
   const Status status = acquire(*held);
   if (status.ok()) {
     *lease = std::make_unique<Lease>(std::move(held));
@@ -65,16 +70,13 @@ Client::Reply ChangeMembersAndWait(Client::Impl& impl, client::MemberChangeReque
     return ToPublicReply(member_address.status());
   }
   request.address = std::move(member_address).value();
-  Client::Reply reply = ClosedReply();
-  impl.RunTask([&](client::Client& client) {
-    const Micros began = client.environment().now();
-    const Micros max_wait = timeout
-                                ? static_cast<Micros>(std::max<std::int64_t>(timeout->count(), 0))
-                                : client.timeout();
-    const auto should_continue = [&] { return client.environment().now() - began < max_wait; };
-    reply = ToPublicReply(
-        client::ChangeMembers(client, request, {.should_continue = should_continue}).result);
-  });
+  client::Client client = impl.client();
+  const Micros began = client.environment().now();
+  const Micros max_wait =
+      timeout ? static_cast<Micros>(std::max<std::int64_t>(timeout->count(), 0)) : client.timeout();
+  const auto should_continue = [&] { return client.environment().now() - began < max_wait; };
+  Client::Reply reply = ToPublicReply(
+      client::ChangeMembers(client, request, {.should_continue = should_continue}).result);
   reply.value.clear();
   return reply;
 }
@@ -111,8 +113,33 @@ std::unique_ptr<Client> Client::Open(const Options& options, std::string* error)
   inner.timeout = static_cast<Micros>(options.timeout.count());
   inner.preferred = options.preferred_node;
   client::Environment environment = client::PersistentEnvironment(cluster.value());
-  return std::make_unique<Client>(std::make_unique<Impl>(
-      std::move(cluster).value(), inner, std::move(environment), options.spread_ranges));
+  Result<std::unique_ptr<Client>> client = Impl::Open(
+      {std::move(cluster).value(), inner, std::move(environment)}, options.spread_ranges);
+  return client.ok() ? std::move(client).value() : fail(client.status());
+}
+
+Result<std::unique_ptr<Client>> Client::Impl::Open(client::Client client, bool spread_ranges) {
+  CAIRN_RETURN_IF_ERROR(client.loop().StartThread());
+  return std::make_unique<Client>(std::make_unique<Impl>(std::move(client), spread_ranges));
+}
+
+client::Client Client::Impl::RangeClient() {
+  client::Client client = client_;
+  if (spread_ranges_) {
+    const std::vector<config::NodeAddress> nodes = client.nodes();
+    client.Prefer(nodes[range_count_++ % nodes.size()].id);
+  }
+  return client;
+}
+
+Result<client::Client> Client::Impl::LeaseClient() {
+  const std::lock_guard lock(lease_mutex_);
+  if (!lease_client_) {
+    client::Client client(client_.cluster(), client_.options(), lease_environment_);
+    CAIRN_RETURN_IF_ERROR(client.loop().StartThread());
+    lease_client_ = std::move(client);
+  }
+  return *lease_client_;
 }
 
 Client::Client(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -127,16 +154,13 @@ Client::Reply Client::Del(const std::string& key) {
 }
 
 Client::Reply Client::DelRange(const Keys& keys, std::uint64_t* deleted) {
-  Reply reply = ClosedReply();
   std::uint64_t count = 0;
-  impl_->RunTask([&](client::Client& client) {
-    ops::DeleteRange op(client.FreshSession(), {.keys = {keys.key, keys.end}},
-                        client.PatientTerms());
-    reply = ToPublicReply(client.Drive(op, [] { return true; }));
-    reply.slot = op.answer().slot;
-    reply.revision = op.answer().revision;
-    count = op.deleted();
-  });
+  client::Client client = impl_->client();
+  ops::DeleteRange op(client.FreshSession(), {.keys = {keys.key, keys.end}}, client.PatientTerms());
+  Reply reply = ToPublicReply(client.Drive(op, [] { return true; }));
+  reply.slot = op.answer().slot;
+  reply.revision = op.answer().revision;
+  count = op.deleted();
   if (deleted != nullptr) {
     *deleted = count;
   }
@@ -154,20 +178,21 @@ Client::TransactionReply Client::Transact(const Transaction& transaction) {
 std::future<Client::TransactionReply> Client::TransactAsync(const Transaction& transaction) {
   auto promise = std::make_shared<std::promise<TransactionReply>>();
   std::future<TransactionReply> future = promise->get_future();
-  impl_->Submit({Op::kTxn, {}, api::EncodeTransaction(ToInternalTransaction(transaction))},
-                [promise](Reply reply) {
-                  const auto returned = api::DecodeResult(std::exchange(reply.value, {}));
-                  TransactionReply done{std::move(reply), {}};
-                  if (returned.ok()) {
-                    for (const api::TxnPart& part : returned->parts) {
-                      done.results.push_back({part.count, part.more, {}});
-                      std::ranges::transform(part.entries,
-                                             std::back_inserter(done.results.back().entries),
-                                             ToPublicEntry);
-                    }
-                  }
-                  promise->set_value(std::move(done));
-                });
+  impl_->client().Submit({Op::kTxn, {}, api::EncodeTransaction(ToInternalTransaction(transaction))},
+                         [promise](client::OperationResult result) {
+                           Reply reply = ToPublicReply(std::move(result));
+                           const auto returned = api::DecodeResult(std::exchange(reply.value, {}));
+                           TransactionReply done{std::move(reply), {}};
+                           if (returned.ok()) {
+                             for (const api::TxnPart& part : returned->parts) {
+                               done.results.push_back({part.count, part.more, {}});
+                               std::ranges::transform(
+                                   part.entries, std::back_inserter(done.results.back().entries),
+                                   ToPublicEntry);
+                             }
+                           }
+                           promise->set_value(std::move(done));
+                         });
   return future;
 }
 
@@ -176,17 +201,15 @@ std::string Client::EndOfPrefix(const std::string& prefix) { return api::EndOfPr
 std::vector<Client::Reply> Client::Run(const std::vector<Operation>& operations) {
   std::vector<Reply> replies;
   replies.reserve(operations.size());
-  impl_->RunTask([&](client::Client& client) {
-    std::vector<client::Operation> inner;
-    inner.reserve(operations.size());
-    for (const Operation& operation : operations) {
-      inner.push_back(ToInternalOperation(operation));
-    }
-    for (client::OperationResult& result : client.Run(inner)) {
-      replies.push_back(ToPublicReply(std::move(result)));
-    }
-  });
-  replies.resize(operations.size(), ClosedReply());
+  client::Client client = impl_->client();
+  std::vector<client::Operation> inner;
+  inner.reserve(operations.size());
+  for (const Operation& operation : operations) {
+    inner.push_back(ToInternalOperation(operation));
+  }
+  for (client::OperationResult& result : client.Run(inner)) {
+    replies.push_back(ToPublicReply(std::move(result)));
+  }
   return replies;
 }
 
@@ -198,7 +221,10 @@ std::future<Client::Reply> Client::RunAsync(Operation operation) {
 }
 
 void Client::RunAsync(Operation operation, std::function<void(Reply)> done) {
-  impl_->Submit(ToInternalOperation(std::move(operation)), std::move(done));
+  impl_->client().Submit(ToInternalOperation(std::move(operation)),
+                         [done = std::move(done)](client::OperationResult result) {
+                           done(ToPublicReply(std::move(result)));
+                         });
 }
 
 Client::Reply Client::Retain(const Policy& policy) {
@@ -206,47 +232,39 @@ Client::Reply Client::Retain(const Policy& policy) {
   const RetentionPolicy inner{static_cast<RetentionPolicy::Kind>(policy.kind),
                               static_cast<std::uint64_t>(policy.period.count()),
                               policy.drop_hashes};
-  Reply reply = ClosedReply();
-  impl_->RunTask(
-      [&](client::Client& client) { reply = ToPublicReply(client::SetPolicy(client, inner)); });
+  client::Client client = impl_->client();
+  Reply reply = ToPublicReply(client::SetPolicy(client, inner));
   reply.value.clear();
   return reply;
 }
 
 Client::Reply Client::ReadPolicy(Policy* policy) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    const Result<RetentionPolicy> read = client::GetPolicy(client);
-    if (read.ok()) {
-      *policy = {static_cast<Policy::Kind>(read->kind), std::chrono::seconds(read->seconds),
-                 read->drop_hashes};
-    }
-    reply = ToPublicReply(read.status());
-  });
-  return reply;
+  client::Client client = impl_->client();
+  const Result<RetentionPolicy> read = client::GetPolicy(client);
+  if (read.ok()) {
+    *policy = {static_cast<Policy::Kind>(read->kind), std::chrono::seconds(read->seconds),
+               read->drop_hashes};
+  }
+  return ToPublicReply(read.status());
 }
 
 Client::Reply Client::Prune(std::chrono::microseconds patience) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(
-        client::Prune(client, static_cast<Micros>(std::max<std::int64_t>(patience.count(), 0)),
-                      [](const std::string&) {}));
-  });
+  client::Client client = impl_->client();
+  Reply reply = ToPublicReply(
+      client::Prune(client, static_cast<Micros>(std::max<std::int64_t>(patience.count(), 0)),
+                    [](const std::string&) {}));
   reply.value.clear();
   return reply;
 }
 
 Client::Reply Client::ListMembers(Membership* membership) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    client::MembershipView view;
-    reply = ToPublicReply(client::AwaitMembership(client, &view));
-    if (reply.ok()) {
-      *membership = ToPublicMembership(view);
-      reply.leader = view.leader;
-    }
-  });
+  client::Client client = impl_->client();
+  client::MembershipView view;
+  Reply reply = ToPublicReply(client::AwaitMembership(client, &view));
+  if (reply.ok()) {
+    *membership = ToPublicMembership(view);
+    reply.leader = view.leader;
+  }
   return reply;
 }
 
@@ -277,22 +295,19 @@ Client::Reply Client::RemoveMember(unsigned node, std::chrono::microseconds pati
 
 std::vector<Client::NodeStatus> Client::Status() {
   std::vector<NodeStatus> statuses;
-  impl_->RunTask([&statuses](client::Client& client) {
-    for (const client::NodeReport& report : client.StatusOfAll()) {
-      statuses.push_back(ToPublicStatus(report));
-    }
-  });
+  client::Client client = impl_->client();
+  for (const client::NodeReport& report : client.StatusOfAll()) {
+    statuses.push_back(ToPublicStatus(report));
+  }
   return statuses;
 }
 
 Client::Reply Client::Chain(unsigned node, std::uint64_t first, std::uint64_t last,
                             const std::function<void(const Block&)>& visit) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(client::ReadChain(
-        client, node, first, last,
-        [&](const cairn::Block& block, Slot decided) { visit(ToPublicBlock(block, decided)); }));
-  });
+  client::Client client = impl_->client();
+  Reply reply = ToPublicReply(client::ReadChain(
+      client, node, first, last,
+      [&](const cairn::Block& block, Slot decided) { visit(ToPublicBlock(block, decided)); }));
   return reply;
 }
 
@@ -311,37 +326,29 @@ Client::Reply Client::Range(const Keys& keys, const RangeOptions& options,
     range.revision = options.revision;
   }
   const auto visit_entry = [&visit](const api::Entry& entry) { visit(ToPublicEntry(entry)); };
-  Reply reply = ClosedReply();
-  impl_->RunReadTask([&](client::Client& client) {
-    client::RangeRead read;
-    const cairn::Status status = options.descending
-                                     ? client.RangeDescending(range, 0, visit_entry, &read)
-                                     : client.Range(range, 0, visit_entry, &read);
-    reply = RangeReply(status, read);
-  });
-  return reply;
+  client::Client client = impl_->RangeClient();
+  client::RangeRead read;
+  const cairn::Status status = options.descending
+                                   ? client.RangeDescending(range, 0, visit_entry, &read)
+                                   : client.Range(range, 0, visit_entry, &read);
+  return RangeReply(status, read);
 }
 
 Client::Reply Client::Count(const Keys& keys, std::uint64_t* count) {
   api::RangeCall range = ToRangeCall(keys);
   range.count_only = true;
-  Reply reply = ClosedReply();
-  impl_->RunReadTask([&](client::Client& client) {
-    client::RangeRead read;
-    const cairn::Status status = client.Range(range, 0, [](const api::Entry&) {}, &read);
-    *count = read.count;
-    reply = RangeReply(status, read);
-  });
-  return reply;
+  client::Client client = impl_->RangeClient();
+  client::RangeRead read;
+  const cairn::Status status = client.Range(range, 0, [](const api::Entry&) {}, &read);
+  *count = read.count;
+  return RangeReply(status, read);
 }
 
 Client::Reply Client::History(const std::string& key, std::uint64_t limit,
                               const std::function<void(const Entry&)>& visit) {
-  Reply reply = ClosedReply();
-  impl_->RunReadTask([&](client::Client& client) {
-    reply = ToPublicReply(client.History(
-        key, limit, [&visit](const api::Entry& version) { visit(ToPublicEntry(version)); }));
-  });
+  client::Client client = impl_->RangeClient();
+  Reply reply = ToPublicReply(client.History(
+      key, limit, [&visit](const api::Entry& version) { visit(ToPublicEntry(version)); }));
   return reply;
 }
 
@@ -349,23 +356,21 @@ Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
                            std::vector<std::optional<Entry>>* previous) {
   changes->clear();
   std::vector<std::optional<Entry>> replaced;
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    api::RangeCall range = ToRangeCall(watch->keys);
-    range.revision = watch->revision;
-    range.change_offset = watch->skip;
-    range.is_continuation = watch->begun;
-    range.with_previous = previous != nullptr;
-    const client::OperationResult result = client.NextChanges(&range);
-    for (const api::Entry& entry : result.range.previous) {
-      replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(ToPublicEntry(entry)));
-    }
-    watch->revision = range.revision;
-    watch->skip = range.change_offset;
-    watch->begun = range.is_continuation;
-    std::ranges::transform(result.range.entries, std::back_inserter(*changes), ToPublicEntry);
-    reply = ToPublicReply(result);
-  });
+  client::Client client = impl_->client();
+  api::RangeCall range = ToRangeCall(watch->keys);
+  range.revision = watch->revision;
+  range.change_offset = watch->skip;
+  range.is_continuation = watch->begun;
+  range.with_previous = previous != nullptr;
+  const client::OperationResult result = client.NextChanges(&range);
+  for (const api::Entry& entry : result.range.previous) {
+    replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(ToPublicEntry(entry)));
+  }
+  watch->revision = range.revision;
+  watch->skip = range.change_offset;
+  watch->begun = range.is_continuation;
+  std::ranges::transform(result.range.entries, std::back_inserter(*changes), ToPublicEntry);
+  Reply reply = ToPublicReply(result);
   if (previous != nullptr) {
     *previous = std::move(replaced);
   }
@@ -393,61 +398,49 @@ Client::Reply Client::GrantLease(std::chrono::seconds life, std::uint64_t* lease
   if (const cairn::Status valid = ValidateLeaseTtl(life); !valid.ok()) {
     return ToPublicReply(valid);
   }
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    *lease = client.NewLeaseId();
-    reply = ToPublicReply(client.Do(
-        {Op::kLease, {}, api::EncodeGrant({*lease, static_cast<std::uint32_t>(life.count())})}));
-  });
-  return reply;
+  client::Client client = impl_->client();
+  *lease = client.NewLeaseId();
+  return ToPublicReply(client.Do(
+      {Op::kLease, {}, api::EncodeGrant({*lease, static_cast<std::uint32_t>(life.count())})}));
 }
 
 Client::Reply Client::KeepAlive(std::uint64_t lease) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(client.AskLease({lease, true}));
-    const std::string answer = std::exchange(reply.value, {});
-    if (reply.ok() && api::DecodeLeases(answer).empty()) {
-      reply.outcome = Outcome::kNoLease;
-      reply.message = api::DescribeOutcome(Code::kNoLease);
-    }
-  });
+  client::Client client = impl_->client();
+  Reply reply = ToPublicReply(client.AskLease({lease, true}));
+  const std::string answer = std::exchange(reply.value, {});
+  if (reply.ok() && api::DecodeLeases(answer).empty()) {
+    reply.outcome = Outcome::kNoLease;
+    reply.message = api::DescribeOutcome(Code::kNoLease);
+  }
   return reply;
 }
 
 Client::Reply Client::Leases(std::vector<LeaseState>* leases) {
   leases->clear();
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(client.AskLease({}));
-    for (const api::LeaseState& lease : api::DecodeLeases(std::exchange(reply.value, {}))) {
-      leases->push_back({lease.id, std::chrono::seconds(lease.seconds),
-                         std::chrono::microseconds(lease.remaining)});
-    }
-  });
+  client::Client client = impl_->client();
+  Reply reply = ToPublicReply(client.AskLease({}));
+  for (const api::LeaseState& lease : api::DecodeLeases(std::exchange(reply.value, {}))) {
+    leases->push_back({lease.id, std::chrono::seconds(lease.seconds),
+                       std::chrono::microseconds(lease.remaining)});
+  }
   return reply;
 }
 
 Client::Reply Client::EndLease(std::uint64_t lease) {
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
-  });
-  return reply;
+  client::Client client = impl_->client();
+  return ToPublicReply(client.Do({Op::kRevoke, {}, api::EncodeRevoke({lease, 0})}));
 }
 
 Client::Reply Client::Put(const std::string& key, const std::string& value, std::string* receipt) {
   receipt->clear();
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ToPublicReply(client.Put(key, value));
-    if (reply.ok()) {
-      const auto checked =
-          client::ProofClient(&client, {}, impl_->no_outcome).GetReceipt(client.last_write());
-      *receipt = checked.ok() ? chain::FormatProof(checked->proof) : "";
-      reply.message = checked.status().message();
-    }
-  });
+  client::Client client = impl_->client();
+  client::ProofClient proofs(&client, {}, impl_->no_outcome);
+  Reply reply = ToPublicReply(client.Put(key, value));
+  if (reply.ok()) {
+    const auto checked = proofs.GetReceipt(client.last_write());
+    *receipt = checked.ok() ? chain::FormatProof(checked->proof) : "";
+    reply.message = checked.status().message();
+  }
   return reply;
 }
 
@@ -462,18 +455,16 @@ Client::Reply Client::Receipt(const std::string& key, std::string* receipt) {
 Client::Reply Client::ReceiptAt(const std::string& key, std::uint64_t revision,
                                 std::string* receipt) {
   receipt->clear();
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    const auto checked =
-        client::ProofClient(&client, {}, impl_->no_outcome).GetReceiptAt(key, revision, false);
-    chain::Proof proof = checked.ok() ? checked->proof : chain::Proof();
-    if (!impl_->whole_requests) {
-      chain::HideOtherValues(key, &proof);
-    }
-    *receipt = checked.ok() ? chain::FormatProof(proof) : "";
-    reply = ToPublicReply(checked.status());
-  });
-  return reply;
+  client::Client client = impl_->client();
+  const bool shows_whole_request = impl_->whole_requests;
+  const auto checked =
+      client::ProofClient(&client, {}, impl_->no_outcome).GetReceiptAt(key, revision, false);
+  chain::Proof proof = checked.ok() ? checked->proof : chain::Proof();
+  if (!shows_whole_request) {
+    chain::HideOtherValues(key, &proof);
+  }
+  *receipt = checked.ok() ? chain::FormatProof(proof) : "";
+  return ToPublicReply(checked.status());
 }
 
 Client::Reply Client::ProveKey(const std::string& key, std::uint64_t revision, std::string* proof) {
@@ -481,11 +472,9 @@ Client::Reply Client::ProveKey(const std::string& key, std::uint64_t revision, s
   if (const cairn::Status valid = api::CheckKey(key); !valid.ok()) {
     return ToPublicReply(valid);
   }
-  Reply reply = ClosedReply();
   std::vector<std::string> parts;
-  impl_->RunTask([&](client::Client& client) {
-    reply = ProveEntries(&client, {key, api::KeyAfter(key), revision}, &parts);
-  });
+  client::Client client = impl_->client();
+  Reply reply = ProveEntries(&client, {key, api::KeyAfter(key), revision}, &parts);
   *proof = parts.empty() ? "" : parts.front();
   return reply;
 }
@@ -496,11 +485,8 @@ Client::Reply Client::ProvePrefix(const std::string& prefix, std::uint64_t revis
   if (prefix.size() > kMaxKeyBytes) {
     return ToPublicReply(api::CheckKey(prefix));
   }
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) {
-    reply = ProveEntries(&client, {prefix, api::EndOfPrefix(prefix), revision}, parts);
-  });
-  return reply;
+  client::Client client = impl_->client();
+  return ProveEntries(&client, {prefix, api::EndOfPrefix(prefix), revision}, parts);
 }
 
 Client::Reply Client::ProveChanges(const std::string& prefix, std::uint64_t first,
@@ -511,9 +497,8 @@ Client::Reply Client::ProveChanges(const std::string& prefix, std::uint64_t firs
   }
   const api::EntriesQuery query{
       prefix, api::EndOfPrefix(prefix), last, /*hash_only=*/false, /*is_history=*/true, first};
-  Reply reply = ClosedReply();
-  impl_->RunTask([&](client::Client& client) { reply = ProveEntries(&client, query, parts); });
-  return reply;
+  client::Client client = impl_->client();
+  return ProveEntries(&client, query, parts);
 }
 
 Client::Reply Client::CheckChanges(const std::vector<std::string>& parts,

@@ -77,6 +77,14 @@ std::vector<api::TxnOperation> ToInternalSteps(const std::vector<Client::Step>& 
 
 }  // namespace
 
+Code ToInternalCode(Client::Outcome outcome) {
+  auto code = Code::kOk;
+  while (code != Code::kLast && ToPublicOutcome(code) != outcome) {
+    code = static_cast<Code>(static_cast<int>(code) + 1);
+  }
+  return code;
+}
+
 Client::Reply ToPublicReply(client::OperationResult result) {
   return {ToPublicOutcome(result.code),
           std::move(result.message),
@@ -88,10 +96,6 @@ Client::Reply ToPublicReply(client::OperationResult result) {
 
 Client::Reply ToPublicReply(const cairn::Status& status) {
   return {ToPublicOutcome(status.code()), status.message(), {}, 0, 0};
-}
-
-Client::Reply ClosedReply() {
-  return {Outcome::kUnavailable, "the client was closed before this was sent", {}, 0, 0};
 }
 
 client::Operation ToInternalOperation(Client::Operation operation) {

@@ -7,10 +7,9 @@
 
 namespace cairn {
 
+[[nodiscard]] Code ToInternalCode(Client::Outcome outcome);
 [[nodiscard]] Client::Reply ToPublicReply(client::OperationResult result);
 [[nodiscard]] Client::Reply ToPublicReply(const Status& status);
-/// Returns the reply for an operation that was not sent because the client was closed.
-[[nodiscard]] Client::Reply ClosedReply();
 [[nodiscard]] client::Operation ToInternalOperation(Client::Operation operation);
 [[nodiscard]] Client::Entry ToPublicEntry(const api::Entry& entry);
 [[nodiscard]] api::Transaction ToInternalTransaction(const Client::Transaction& transaction);

@@ -453,11 +453,11 @@ std::string ClientLink::DescribeName() const {
 bool ClientLink::IsListening() const { return net::IsListening(impl_->dialed, impl_->port); }
 
 void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
-                            std::chrono::microseconds longest) {
+                            std::chrono::microseconds longest, int wakeup) {
   // zmq_poll counts in milliseconds, which is too coarse for a caller that sends at a given
   // instant.
   std::vector<pollfd> items;
-  items.reserve(links.size());
+  items.reserve(links.size() + 1);
   for (ClientLink* link : links) {
     link->impl_->Flush();
   }
@@ -470,6 +470,7 @@ void ClientLink::WaitForAny(const std::vector<ClientLink*>& links,
     }
     items.push_back({link->impl_->descriptor, POLLIN, 0});
   }
+  items.push_back({wakeup, POLLIN, 0});
   const auto wait = std::max(longest, std::chrono::microseconds(0));
   const auto seconds = std::chrono::floor<std::chrono::seconds>(wait);
   const timespec limit{seconds.count(), std::chrono::nanoseconds(wait - seconds).count()};

@@ -84,8 +84,9 @@ class ClientLink {
 
   /// Waits until a reply may have come on one of the links, at most for `longest`; it may end
   /// early. If it saw that a link has no reply, the next Receive(0) of that link does not check
-  /// again.
-  static void WaitForAny(const std::vector<ClientLink*>& links, std::chrono::microseconds longest);
+  /// again. A readable descriptor `wakeup` ends the wait too.
+  static void WaitForAny(const std::vector<ClientLink*>& links, std::chrono::microseconds longest,
+                         int wakeup = -1);
 
  private:
   struct Impl;

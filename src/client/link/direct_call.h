@@ -1,14 +1,20 @@
 #pragma once
-// Sends a call to one specific node. Calls that any node can serve use Exchange (exchange.h).
+// Sends a call to one specific node. exchange.h has the calls that any node can serve.
 
-#include "client/link/link.h"
+#include "client/link/loop.h"
 #include "client/options.h"
 
 namespace cairn::client {
 
-/// Sends the call and waits up to `options.timeout` for its reply. Resends it only if `repeat` is
-/// set. Returns kUnavailable if the node does not reply.
-Result<api::ReplyBody> CallDirectly(Link& link, const api::CallBody& body, bool repeat,
-                                    const Options& options, const Environment& environment);
+struct DirectReply {
+  Result<api::ReplyBody> reply;  ///< kUnavailable if the node does not reply.
+  /// The node does not have the key that this client expects, so the call was not sent.
+  bool has_other_key = false;
+};
+
+/// Sends the call, which must stay valid until `done`, and waits up to `options.timeout` for its
+/// reply. Resends it only if `repeat` is set.
+void StartDirectCall(Loop* loop, Link* link, const api::CallBody* call, bool repeat,
+                     const Options& options, Callback<DirectReply> done);
 
 }  // namespace cairn::client

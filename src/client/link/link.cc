@@ -11,10 +11,6 @@ namespace {
 
 /// For this long a node that was silent is asked only after the others.
 constexpr Micros kQuietTime = 2'000'000;
-/// A wait for a reply looks at the connection after a short time, and then ever less often. A
-/// look costs system calls, and most replies come sooner.
-constexpr Micros kFirstConnectionLook = 5'000;
-constexpr Micros kLongestConnectionLook = 80'000;
 /// One of two addresses has this long to connect. A distant node with keys needs several round trips.
 constexpr Micros kTurnOfAnAddress = 900'000;
 /// Bytes a second. A node that answers gets the time to replicate a write at this rate.
@@ -77,23 +73,29 @@ Status Link::CheckSender(const api::ClientReply& reply) const {
 void Link::NoteDropped(const api::ClientReply& reply) {
   // The answer to a call from before the last Hello may be out of date.
   if (reply.id >= hello_.value_or(0)) {
-    greeted_ = false;
-    refusal_ = RefusalStatus(std::get<api::Answer>(reply.body));
+    Refuse(RefusalStatus(std::get<api::Answer>(reply.body)));
   }
+}
+
+void Link::Refuse(Status refusal) {
+  greeted_ = false;
+  greeting_since_.reset();
+  refusal_ = std::move(refusal);
+  ++failures_;
 }
 
 void Link::Note(const api::ClientReply& reply) {
   if (Status sender = CheckSender(reply); !sender.ok()) {
-    greeted_ = false;
-    refusal_ = std::move(sender);
-    return;
+    return Refuse(std::move(sender));
   }
   if (view_->Learn(reply.formed) && environment_->keep) {
     environment_->keep(*reply.formed);
   }
   members_at_ = reply.members_at;
+  answered_id_ = reply.id;
+  answered_at_ = environment_->now();
   if (reply.id == last_id_) {
-    round_trip_ = std::min(round_trip_.value_or(kSecond), environment_->now() - sent_at_);
+    round_trip_ = std::min(round_trip_.value_or(kSecond), answered_at_ - sent_at_);
   }
   if (reply.id == members_call_) {
     members_call_.reset();
@@ -104,39 +106,20 @@ void Link::Note(const api::ClientReply& reply) {
   }
   const auto* answer = std::get_if<api::Answer>(&reply.body);
   if (answer != nullptr && reply.id == hello_) {
+    greeting_since_.reset();
     refusal_ = RefusalStatus(*answer);
   }
   if (const auto* welcome = std::get_if<api::Welcome>(&reply.body)) {
-    refusal_ = CheckWelcome(address_, *welcome);
-    greeted_ = refusal_.ok();
-    if (greeted_) {
-      was_greeted_ = true;
-      quiet_until_ = 0;
-      welcomed_at_ = environment_->now();
-      view_->Learn(*welcome);
+    if (Status sender = CheckWelcome(address_, *welcome); !sender.ok()) {
+      return Refuse(std::move(sender));
     }
+    refusal_ = Status::Ok();
+    greeted_ = was_greeted_ = true;
+    greeting_since_.reset();
+    quiet_until_ = 0;
+    welcomed_at_ = answered_at_;
+    view_->Learn(*welcome);
   }
-}
-
-void Link::Listen(Micros until, const Take& take) {
-  bool enough = false;
-  while (!enough) {
-    const std::optional<api::ClientReply> reply = Receive(until);
-    enough = reply ? take(*reply) : environment_->now() >= until;
-  }
-}
-
-void Link::Await(Micros until, Micros timeout, std::size_t bytes, const Take& take) {
-  const Micros since = environment_->now();
-  Micros end = std::min(until, since + timeout);
-  bool enough = false;
-  Micros look = kFirstConnectionLook;
-  do {
-    Listen(std::min(end, environment_->now() + look),
-           [&](const api::ClientReply& reply) { return enough = take(reply); });
-    look = std::min(2 * look, kLongestConnectionLook);
-    end = enough ? 0 : std::min(until, RetryAt(since, timeout, bytes));
-  } while (environment_->now() < end && !IsBroken());
 }
 
 Micros Link::RetryAt(Micros since, Micros timeout, std::size_t bytes) {
@@ -154,7 +137,25 @@ Micros Link::RetryAt(Micros since, Micros timeout, std::size_t bytes) {
 
 bool Link::IsBroken() { return was_greeted_ && !Connected(); }
 
-bool Link::Connected() { return transport_ != nullptr && transport_->Connected(); }
+bool Link::Connected() {
+  if (transport_ != nullptr && !(is_in_turn_ && connected_in_turn_)) {
+    connected_in_turn_ = transport_->Connected();
+  }
+  return transport_ != nullptr && connected_in_turn_ == true;
+}
+
+std::optional<Micros> Link::ProgressAt() {
+  if (transport_ != nullptr && !(is_in_turn_ && progress_in_turn_)) {
+    progress_in_turn_ = transport_->ProgressAt();
+  }
+  return transport_ == nullptr ? std::nullopt : progress_in_turn_.value_or(std::nullopt);
+}
+
+void Link::BeginTurn() {
+  is_in_turn_ = true;
+  connected_in_turn_.reset();
+  progress_in_turn_.reset();
+}
 
 Status Link::NoAnswer() {
   return Status::Unavailable(config::NodeText(address_) +
@@ -171,6 +172,10 @@ std::string Link::TriedAddresses() const {
 
 void Link::Close() {
   transport_.reset();
+  connected_in_turn_.reset();
+  progress_in_turn_.reset();
+  greeting_since_.reset();
+  ++failures_;
   was_greeted_ = false;
   greeted_ = false;
   quiet_until_ = 0;
@@ -179,38 +184,41 @@ void Link::Close() {
   members_call_.reset();
 }
 
-void Link::Greet(const Options& options, Micros until, const Take& take) {
-  LeaveFailedAddress();
-  const Micros began = environment_->now();
-  const Micros hello_until = began + HelloTimeout(options) + round_trip_.value_or(0);
-  bool sent = false;
-  bool enough = false;
-  refusal_ = Status::Ok();
-  for (Micros now = began; !enough && !greeted_ && refusal_.ok() && now < until;
-       now = environment_->now()) {
-    // The handshake with a distant node takes several round trips.
-    const Micros progress_at = was_greeted_ ? 0 : ProgressAt().value_or(0);
-    const bool is_connecting = progress_at != 0 && now < progress_at + 2 * HelloTimeout(options);
-    // A connection that broke is being made again in the background: other nodes answer sooner.
-    const bool is_late =
-        now >= hello_until || (now >= began + options.connect_timeout && !Connected());
-    if ((is_late && !is_connecting) || (sent && IsBroken())) {
-      return;
-    }
-    if (!sent) {
-      if (const Result<std::uint64_t> id = Send(api::Hello{}); id.ok()) {
-        hello_ = id.value();
-        sent = true;
-      }
-    }
-    if (const auto reply = Receive(std::min(until, now + kConnectionCheckInterval))) {
-      enough = take(*reply);
-    }
+void Link::Greet(const Options& options) {
+  if (greeted_ || (greeting_since_ && PollGreeting(options))) {
+    return;
   }
+  LeaveFailedAddress();
+  greeting_since_ = environment_->now();
+  is_hello_sent_ = false;
+  refusal_ = Status::Ok();
+}
+
+bool Link::PollGreeting(const Options& options) {
+  if (!greeting_since_) {
+    return false;
+  }
+  const Micros now = environment_->now();
+  // The handshake with a distant node takes several round trips.
+  const Micros progress_at = was_greeted_ ? 0 : ProgressAt().value_or(0);
+  const bool is_connecting = progress_at != 0 && now < progress_at + 2 * HelloTimeout(options);
+  // A connection that broke is being made again in the background: other nodes answer sooner.
+  const bool is_late = now >= *greeting_since_ + HelloTimeout(options) + round_trip_.value_or(0) ||
+                       (now >= *greeting_since_ + options.connect_timeout && !Connected());
+  if ((is_late && !is_connecting) || (is_hello_sent_ && IsBroken())) {
+    return false;
+  }
+  if (!is_hello_sent_) {
+    const Result<std::uint64_t> id = Send(api::Hello{});
+    is_hello_sent_ = id.ok();
+    hello_ = id.ok() ? id.value() : hello_;
+  }
+  return true;
 }
 
 void Link::Silent() {
   greeted_ = false;
+  greeting_since_.reset();
   quiet_until_ = environment_->now() + kQuietTime;
   if (std::exchange(members_call_, std::nullopt)) {
     asked_at_ = 0;  // That call may be lost.
@@ -227,19 +235,6 @@ void Link::AskForMembers() {
   if (const Result<std::uint64_t> id = Send(api::StatusCall{}); id.ok()) {
     members_call_ = id.value();
     asked_at_ = members_at_;
-  }
-}
-
-void Link::AwaitMembers(Micros until, Micros timeout, const Take& take) {
-  // A node that is about to stop refuses the Hello, and still gives its status.
-  if (!greeted_ && refusal_.code() != Code::kUnavailable) {
-    return;
-  }
-  AskForMembers();
-  if (members_call_) {
-    Await(until, timeout, 0,
-          [&](const api::ClientReply& reply) { return take(reply) || !members_call_; });
-    members_call_.reset();  // Nobody waits for it again.
   }
 }
 

@@ -9,7 +9,6 @@
 // or this client reaches it through a proxy. The link then uses them in turns until one works.
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,9 +21,6 @@ namespace cairn::client {
 
 class Link {
  public:
-  /// Accepts a reply; returns true if no further reply is needed.
-  using Take = std::function<bool(const api::ClientReply& reply)>;
-
   /// The pointers are not owned.
   Link(config::NodeAddress address, const Environment* environment, ClusterView* view);
 
@@ -41,19 +37,12 @@ class Link {
   [[nodiscard]] bool was_dropped() const { return was_dropped_; }
   /// Not ok if the reply is not from the node that was asked (outcome.h).
   [[nodiscard]] Status CheckSender(const api::ClientReply& reply) const;
-  /// Passes replies to `take` until the time `until`, or until `take` returns true. Replies that
-  /// have already come are passed on even if no time is left.
-  void Listen(Micros until, const Take& take);
-  /// Like Listen, but also ends at RetryAt, and when the connection breaks: no reply can come then.
-  void Await(Micros until, Micros timeout, std::size_t bytes, const Take& take);
   /// Returns when to stop waiting for a reply that is awaited `since` then: after `timeout` and a round trip
   /// without progress. Poll it while waiting. Large writes may be slow between the nodes too, so for a time
   /// that grows with their `bytes` this sends Hellos, and counts each Welcome as progress.
   [[nodiscard]] Micros RetryAt(Micros since, Micros timeout, std::size_t bytes = 0);
   /// As net::ConnectionWatch::ProgressAt.
-  [[nodiscard]] std::optional<Micros> ProgressAt() {
-    return transport_ == nullptr ? std::nullopt : transport_->ProgressAt();
-  }
+  [[nodiscard]] std::optional<Micros> ProgressAt();
   [[nodiscard]] bool Connected();
   /// True while the first look-up of the host's name is running.
   [[nodiscard]] bool IsResolving() const {
@@ -71,12 +60,26 @@ class Link {
   [[nodiscard]] bool IsBroken();
   /// Closes the connection; the next Send opens a new one. Replies to earlier calls are lost.
   void Close();
+  /// Returns the connection, or null if it is not open.
+  [[nodiscard]] Transport* transport() const { return transport_.get(); }
+  /// Between these calls, Connected and ProgressAt ask the connection only once. Asking costs system
+  /// calls, and sends the messages that are queued so far.
+  void BeginTurn();
+  void EndTurn() { is_in_turn_ = false; }
+  /// Counts the events after which earlier calls get no usable reply: refusals, and Close.
+  [[nodiscard]] std::uint64_t failures() const { return failures_; }
+  /// Returns the time of the last reply, if that answered a call before `id`; otherwise 0.
+  [[nodiscard]] Micros AnsweredBefore(std::uint64_t id) const {
+    return answered_id_ < id ? answered_at_ : 0;
+  }
 
   /// Whether the node has answered a Hello and has not been silent since.
   [[nodiscard]] bool greeted() const { return greeted_; }
-  /// Sends Hello until the node answers or refuses it, `take` returns true, the connection can't be
-  /// established, or the time is over. `take` gets the replies.
-  void Greet(const Options& options, Micros until, const Take& take);
+  /// Begins a greeting, unless the node is greeted or another call has just begun one.
+  void Greet(const Options& options);
+  /// Sends the Hello, and returns true until the node answers or refuses it, the connection can't be
+  /// established, or the time for a Hello is over.
+  [[nodiscard]] bool PollGreeting(const Options& options);
   /// Why the node refuses this client, by its last reply; ok if it does not.
   [[nodiscard]] const Status& refusal() const { return refusal_; }
   /// Notes that the node did not answer. It gets a new Hello before its next request, and other
@@ -89,8 +92,8 @@ class Link {
   /// Asks for the node's table of members if its replies have named one that the client lacks. Receive
   /// gives the table to the view.
   void AskForMembers();
-  /// If the node answers, asks likewise and waits for the table as Await does.
-  void AwaitMembers(Micros until, Micros timeout, const Take& take);
+  [[nodiscard]] bool awaits_members() const { return members_call_.has_value(); }
+  void StopAwaitingMembers() { members_call_.reset(); }
   /// True unless the known table lacks the node.
   [[nodiscard]] bool is_member() const { return is_member_; }
   void SetMember(bool is_member) { is_member_ = is_member; }
@@ -106,6 +109,7 @@ class Link {
   void MoveTo(const config::NodeAddress& address);
   void Note(const api::ClientReply& reply);
   void NoteDropped(const api::ClientReply& reply);
+  void Refuse(Status refusal);
 
   config::NodeAddress address_;
   const Environment* environment_;
@@ -114,6 +118,14 @@ class Link {
   bool told_ = false;  // the transport knows which cluster is meant
   std::uint64_t last_id_ = 0;
   std::optional<std::uint64_t> hello_;  // id of the last one
+  std::optional<Micros> greeting_since_;
+  bool is_hello_sent_ = false;
+  std::uint64_t failures_ = 0;
+  std::uint64_t answered_id_ = 0;
+  Micros answered_at_ = 0;
+  bool is_in_turn_ = false;
+  std::optional<bool> connected_in_turn_;
+  std::optional<std::optional<Micros>> progress_in_turn_;
   bool was_dropped_ = false;
   bool greeted_ = false;
   bool was_greeted_ = false;  // at any time since the transport was opened

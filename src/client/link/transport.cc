@@ -59,14 +59,15 @@ void ShareMembers(Environment* environment) {
   };
 }
 
-void WaitForAny(const std::vector<Transport*>& transports, Micros until) {
+void WaitForAny(const std::vector<Transport*>& transports, Micros until, int wakeup) {
   std::vector<ClientLink*> links;
   links.reserve(transports.size());
   for (Transport* transport : transports) {
     links.push_back(static_cast<LinkTransport*>(transport)->link());  // As `wait` requires.
   }
   const Micros now = system::MonotonicNow();
-  ClientLink::WaitForAny(links, std::chrono::microseconds(until > now ? until - now : 0));
+  ClientLink::WaitForAny(
+      links, std::chrono::microseconds(until > now ? std::min(until - now, kSecond) : 0), wakeup);
 }
 
 /// Returns the paths whose owners this process accepts as the node's user. Nodes serve root, so root

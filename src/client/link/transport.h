@@ -46,8 +46,9 @@ struct Environment {
   std::function<void(Micros)> sleep;
   std::function<std::uint64_t()> random;
   /// Waits until a reply may have come on one of these connections, at most until that time; it may
-  /// end early. `connect` must have created all of them.
-  std::function<void(const std::vector<Transport*>& transports, Micros until)> wait;
+  /// end early. `connect` must have created all of them. It also ends once the descriptor `wakeup`
+  /// is readable, unless that is -1.
+  std::function<void(const std::vector<Transport*>& transports, Micros until, int wakeup)> wait;
 
   /// The hash of block 1 (cluster_pin.h), if it is known from earlier, and the function that
   /// stores it once it becomes known. Not set: nothing is stored.

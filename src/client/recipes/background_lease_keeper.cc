@@ -2,26 +2,23 @@
 
 #include <utility>
 
-#include "base/system/clock.h"
 #include "client/recipes/lock_queue.h"
 
 namespace cairn::client {
 
-BackgroundLeaseKeeper::BackgroundLeaseKeeper(std::unique_ptr<Client> client,
-                                             std::chrono::seconds ttl,
+BackgroundLeaseKeeper::BackgroundLeaseKeeper(Client client, std::chrono::seconds ttl,
                                              std::function<void()> on_lost)
     : client_(std::move(client)),
-      lease_(static_cast<std::uint32_t>(ttl.count()), client_.get()),
+      lease_(static_cast<std::uint32_t>(ttl.count()), &client_),
       on_lost_(std::move(on_lost)) {}
 
 BackgroundLeaseKeeper::~BackgroundLeaseKeeper() {
-  if (thread_.joinable()) {
-    {
-      const std::lock_guard lock(mutex_);
-      stopping_ = true;
-    }
-    wakeup_.notify_all();
-    thread_.join();
+  client_.loop().Await<bool>([this](const Callback<bool>& done) {
+    *is_stopped_ = true;
+    is_polling_ ? void(on_idle_ = done) : done(true);
+  });
+  if (lost_thread_.joinable()) {
+    lost_thread_.join();
   }
   lease_.Revoke();
 }
@@ -29,9 +26,9 @@ BackgroundLeaseKeeper::~BackgroundLeaseKeeper() {
 Status BackgroundLeaseKeeper::Grant() { return StartIfOk(lease_.Grant()); }
 
 Status BackgroundLeaseKeeper::Lock(const std::string& name, Micros timeout) {
-  const Micros deadline = system::MonotonicNow() + timeout;
-  const Result<Revision> token = AwaitLock(name, "waits", &lease_, client_.get(), [deadline] {
-    return system::MonotonicNow() < deadline;
+  const Micros deadline = client_.environment().now() + timeout;
+  const Result<Revision> token = AwaitLock(name, "waits", &lease_, &client_, [this, deadline] {
+    return client_.environment().now() < deadline;
   });
   token_ = token.ok() ? token.value() : 0;
   return StartIfOk(token.ok() && token_ == 0
@@ -39,30 +36,37 @@ Status BackgroundLeaseKeeper::Lock(const std::string& name, Micros timeout) {
                        : token.status());
 }
 
-bool BackgroundLeaseKeeper::held() const { return system::MonotonicNow() < lost_at_; }
+bool BackgroundLeaseKeeper::held() const { return client_.environment().now() < lost_at_; }
 
 Status BackgroundLeaseKeeper::StartIfOk(Status status) {
   if (status.ok()) {
     lost_at_ = lease_.LostAt();
-    thread_ = std::thread([this] { Loop(); });
+    client_.loop().Post([this] { SchedulePoll(); });
   }
   return status;
 }
 
-void BackgroundLeaseKeeper::Loop() {
-  std::unique_lock lock(mutex_);
-  while (!wakeup_.wait_for(lock, std::chrono::microseconds(LeaseKeeper::kPollInterval),
-                           [this] { return stopping_; })) {
-    lock.unlock();
-    const bool kept = lease_.Poll();
-    lost_at_ = kept ? lease_.LostAt() : 0;
-    if (!kept) {
-      if (on_lost_) {
-        on_lost_();
-      }
-      return;
+void BackgroundLeaseKeeper::SchedulePoll() {
+  // All leases poll in the same turn, so that many of them cost no more wake-ups than one.
+  const Micros next =
+      (client_.loop().now() / LeaseKeeper::kPollInterval + 1) * LeaseKeeper::kPollInterval;
+  client_.loop().At(next, [this, is_stopped = is_stopped_] {
+    if (!*is_stopped) {
+      is_polling_ = true;
+      lease_.StartPoll([this](bool is_kept) { OnPolled(is_kept); });
     }
-    lock.lock();
+  });
+}
+
+void BackgroundLeaseKeeper::OnPolled(bool is_kept) {
+  is_polling_ = false;
+  lost_at_ = is_kept ? lease_.LostAt() : 0;
+  if (on_idle_) {
+    std::exchange(on_idle_, nullptr)(true);
+  } else if (is_kept) {
+    SchedulePoll();
+  } else if (on_lost_) {
+    lost_thread_ = std::thread(on_lost_);
   }
 }
 

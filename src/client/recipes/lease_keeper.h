@@ -1,5 +1,5 @@
 #pragma once
-// Keeps a lease alive on the caller's thread, through any node. The schedule is measured from the
+// Keeps a lease alive, through any node. The schedule is measured from the
 // last renewal, in fractions of the TTL:
 //   1/3      renewal is due; each attempt takes at most 1/6
 //   2/3      the lease counts as lost
@@ -25,6 +25,8 @@ class LeaseKeeper {
   Status Grant();
   /// Renews the lease when due; call it every kPollInterval. Returns false if the lease is lost.
   bool Poll();
+  /// Like Poll, for code that runs on the loop. This object must stay valid until `done`.
+  void StartPoll(const Callback<bool>& done);
   /// Makes the lease also count as lost if `key` disappears. Poll checks this after each renewal.
   void RequireKey(std::string key) { required_key_ = std::move(key); }
   /// Like Poll, for a lease that protects nothing yet: returns false only if the cluster reports
@@ -32,7 +34,7 @@ class LeaseKeeper {
   bool RenewIfDue();
   /// Returns true if one more renewal attempt fits in before the lease counts as lost.
   [[nodiscard]] bool HasTimeToRenew() const;
-  /// Returns the monotonic time (base/system/clock.h) from which the lease counts as lost.
+  /// Returns the time on the client's clock from which the lease counts as lost.
   [[nodiscard]] Micros LostAt() const { return renewed_at_ + ttl_ * 2 / 3; }
   /// Returns how long the protected work may take to stop after the lease is lost.
   [[nodiscard]] Micros GracePeriod() const { return ttl_ / 6; }
@@ -41,12 +43,15 @@ class LeaseKeeper {
   [[nodiscard]] api::LeaseId id() const { return lease_.id; }
 
  private:
-  /// Returns false only if the cluster reports that the required key is gone.
-  bool HasKey();
+  /// Reports false only if the cluster reports that the required key is gone.
+  void StartKeyCheck(const Callback<bool>& done);
+  void StartRenewal(const Callback<bool>& done);
+  [[nodiscard]] Micros Now() const { return client_->environment().now(); }
 
   Client* client_;
   Micros ttl_;
   api::LeaseGrant lease_;
+  api::CallBody call_;  // The call in flight.
   Micros renewed_at_ = 0;
   std::string required_key_;    // Empty if no key is required.
   Micros key_checked_for_ = 0;  // The value of renewed_at_ at the last key check.

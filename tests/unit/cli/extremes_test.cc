@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/load/load_generator.h"
 #include "cli/render/render.h"
 #include "client/admin.h"
 #include "client/client.h"
@@ -83,16 +82,6 @@ TEST(ClientExtremesTest, AClientThatWasToldAFalseSlotTakesTheLeaders) {
          other.Run({{Op::kPut, "a", "b"}, {Op::kPut, "c", "d"}})) {
       EXPECT_TRUE(result.ok()) << slot;
     }
-
-    load::LoadOptions options;
-    options.clients = 2;
-    options.nodes = {1};
-    options.duration = 1'000'000;
-    load::LoadGenerator load(fake.cluster, options, fake.MakeEnvironment());
-    const Result<load::LoadResult> result = load.Run(nullptr);
-    ASSERT_TRUE(result.ok());
-    EXPECT_GT(result->operations, 0U) << slot;
-    EXPECT_EQ(result->ErrorCount(), 0U) << slot;
   }
 }
 
@@ -106,14 +95,6 @@ TEST(ClientExtremesTest, AGreetingAtItsExtremesStopsNothing) {
     }
     client::Client client(fake.cluster, client::Options{}, fake.MakeEnvironment());
     EXPECT_TRUE(client.Put("a", "b").ok()) << number;
-    load::LoadOptions options;
-    options.clients = 4;
-    options.nodes = {1};
-    options.duration = 100'000;
-    load::LoadGenerator load(fake.cluster, options, fake.MakeEnvironment());
-    const Result<load::LoadResult> result = load.Run(nullptr);
-    ASSERT_TRUE(result.ok());
-    EXPECT_EQ(result->ErrorCount(), 0U);
   }
 }
 

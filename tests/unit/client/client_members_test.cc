@@ -65,8 +65,7 @@ TEST_F(ClientMembersTest, ARunningClientOutlivesAllNodesOfItsFile) {
   fake_.nodes[1].up = fake_.nodes[2].up = false;
   EXPECT_GE(client.Put("k", "v").node, 3U);
   EXPECT_TRUE(client.Run({{Op::kPut, "k", "v"}}).at(0).ok());
-  ASSERT_NE(client.members(), nullptr);
-  EXPECT_EQ(client.members()->changed_slot, 25U);
+  EXPECT_EQ(client.loop().view.members.value().table.changed_slot, 25U);
 }
 
 TEST_F(ClientMembersTest, ARemovedNodeLeadsToTheMembers) {

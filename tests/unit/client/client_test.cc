@@ -225,7 +225,7 @@ TEST_F(ClientTest, LooksForLateAnswersBeforeItGivesUp) {
   fake_.nodes[1].delay = 1'900'000;
   const Micros before = fake_.now;
   EXPECT_EQ(hurried.Put("k", "v").slot, 77U);
-  EXPECT_EQ(fake_.now - before, 2 * kSecond);
+  EXPECT_EQ(fake_.now - before, 1'900'000U) << "it takes the answer as soon as it comes";
 }
 
 TEST_F(ClientTest, TheLogsOwnUnknownOutcomeIsFinalAndEndsTheSession) {

@@ -3,6 +3,7 @@
 // timeouts take no time.
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -13,9 +14,26 @@
 #include <variant>
 #include <vector>
 
-#include "client/client.h"
+#include "base/common/check.h"
+#include "client/library/library.h"
 
 namespace cairn::client {
+
+/// A time that both a test and the library's thread may read and advance.
+class FakeTime {
+ public:
+  explicit FakeTime(Micros time) : time_(time) {}
+  FakeTime(const FakeTime& other) : time_(other) {}
+  operator Micros() const { return time_; }  // NOLINT(google-explicit-constructor)
+  FakeTime& operator=(Micros time) {
+    time_ = time;
+    return *this;
+  }
+  void operator+=(Micros pause) { time_ += pause; }
+
+ private:
+  std::atomic<Micros> time_;
+};
 
 struct FakeNode {
   bool up = true;     ///< False: there is no connection, and sent calls wait forever.
@@ -71,11 +89,15 @@ class FakeCluster {
       return std::unique_ptr<Transport>(std::make_unique<FakeTransport>(
           this, address.id, address.client_port != 6000 + address.id));
     };
-    environment.now = [this] { return now; };
+    environment.now = [this] { return Micros{now}; };
     environment.sleep = [this](Micros pause) { now += pause; };
     environment.random = [this] { return ++random; };
-    environment.wait = [this](const std::vector<Transport*>& /*transports*/, Micros until) {
-      now = std::max(now, std::min(until, now + 500));
+    environment.wait = [this](const std::vector<Transport*>& transports, Micros until,
+                              int /*wakeup*/) {
+      for (const Transport* transport : transports) {
+        until = std::min(until, static_cast<const FakeTransport*>(transport)->NextReplyAt());
+      }
+      now = std::max<Micros>(now, until);
     };
     return environment;
   }
@@ -88,7 +110,7 @@ class FakeCluster {
 
   config::Cluster cluster;
   std::map<NodeId, FakeNode> nodes;
-  Micros now = 1'000'000;
+  FakeTime now{1'000'000};
   std::uint64_t random = 0xabc0;
   Slot members_at = 0;            ///< In all replies.
   std::optional<Hash> meant_for;  ///< The cluster that a client named last.
@@ -136,10 +158,13 @@ class FakeCluster {
         cluster_->now = until;
         return std::nullopt;
       }
-      cluster_->now = std::max(cluster_->now, replies_.front().first);
+      cluster_->now = std::max<Micros>(cluster_->now, replies_.front().first);
       api::ClientReply reply = std::move(replies_.front().second);
       replies_.pop_front();
       return reply;
+    }
+    [[nodiscard]] Micros NextReplyAt() const {
+      return replies_.empty() ? Loop::kNoTime : replies_.front().first;
     }
     bool Connected() override { return reaches_ && cluster_->nodes.at(id_).up; }
     void MeantFor(const Hash& formed) override { cluster_->meant_for = formed; }
@@ -152,5 +177,13 @@ class FakeCluster {
     std::deque<std::pair<Micros, api::ClientReply>> replies_;
   };
 };
+
+/// Returns the argument for the constructor of cairn::Client.
+inline std::unique_ptr<cairn::Client::Impl> MakeLibraryClient(FakeCluster* fake,
+                                                              bool spread_ranges = false) {
+  Client client(fake->cluster, {}, fake->MakeEnvironment());
+  CAIRN_CHECK(client.loop().StartThread().ok(), "a test has descriptors to spare");
+  return std::make_unique<cairn::Client::Impl>(std::move(client), spread_ranges);
+}
 
 }  // namespace cairn::client

@@ -13,16 +13,16 @@ std::string KeyOf(std::uint64_t number) {
   return key;
 }
 
-TEST(LoadWorkTest, AFillPutsEveryKeyOnceAndEnds) {
+TEST(LoadWorkTest, AFillPutsEveryKeyOnce) {
   Workload work(LoadOp::kFill, 50, 10, 1);
   std::set<std::uint64_t> numbers;
-  while (const auto operation = work.Next()) {
-    EXPECT_TRUE(operation->is_write);
-    EXPECT_TRUE(numbers.insert(operation->key_index).second) << operation->key_index;
+  for (int i = 0; i < 50; ++i) {
+    const auto operation = work.Next();
+    EXPECT_TRUE(operation.is_write);
+    EXPECT_TRUE(numbers.insert(operation.key_index).second) << operation.key_index;
   }
   EXPECT_EQ(numbers.size(), 50U);
   EXPECT_EQ(*numbers.rbegin(), 49U);
-  EXPECT_EQ(work.Next(), std::nullopt);
 }
 
 TEST(LoadWorkTest, AllOtherWorkDrawsFromTheWholeKeySpaceAndNeverEnds) {
@@ -32,9 +32,8 @@ TEST(LoadWorkTest, AllOtherWorkDrawsFromTheWholeKeySpaceAndNeverEnds) {
     int writes = 0;
     for (int i = 0; i < 1000; ++i) {
       const auto operation = work.Next();
-      ASSERT_TRUE(operation.has_value());
-      numbers.insert(operation->key_index);
-      writes += operation->is_write ? 1 : 0;
+      numbers.insert(operation.key_index);
+      writes += operation.is_write ? 1 : 0;
     }
     EXPECT_EQ(numbers.size(), 10U);
     EXPECT_EQ(*numbers.rbegin(), 9U);

@@ -1,4 +1,4 @@
-// Leases that keep themselves alive. Their threads ask the scripted nodes only while the test waits.
+// Leases that keep themselves alive. The client's thread asks the scripted nodes only while the test waits.
 
 #include <gtest/gtest.h>
 
@@ -15,9 +15,7 @@ using Outcome = Client::Outcome;
 
 class LibraryLeaseTest : public ::testing::Test {
  protected:
-  LibraryLeaseTest()
-      : client_(std::make_unique<Client::Impl>(fake_.cluster, client::Options{},
-                                               fake_.MakeEnvironment())) {}
+  LibraryLeaseTest() : client_(client::MakeLibraryClient(&fake_)) {}
 
   client::FakeCluster fake_{3};
   Client client_;
@@ -37,7 +35,6 @@ TEST_F(LibraryLeaseTest, ALeaseIsKeptAliveUntilTheClusterNoLongerHasItAndThenItI
   });
   std::promise<void> lost;
   std::unique_ptr<Lease> lease;
-  // The lease runs on the real clock, and survives a stall of a third of its TTL.
   const Client::LeaseOptions options{.life = std::chrono::seconds(12),
                                      .lost = [&lost] { lost.set_value(); }};
   ASSERT_TRUE(client_.HoldLease(options, &lease).ok());

@@ -49,8 +49,7 @@ class ReceiptTest : public ::testing::Test {
   std::atomic<bool> majority_ = true;
   std::atomic<int> outcomes_requested_ = 0;
   client::FakeCluster fake_{3};
-  Client client_{
-      std::make_unique<Client::Impl>(fake_.cluster, client::Options{}, fake_.MakeEnvironment())};
+  Client client_{client::MakeLibraryClient(&fake_)};
 };
 
 TEST_F(ReceiptTest, WhoHasTheClusterKeyNeedsNoClusterToCheckAReceipt) {

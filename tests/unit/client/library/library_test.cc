@@ -16,9 +16,7 @@ using Outcome = Client::Outcome;
 
 class LibraryTest : public ::testing::Test {
  protected:
-  LibraryTest()
-      : client_(std::make_unique<Client::Impl>(fake_.cluster, client::Options{},
-                                               fake_.MakeEnvironment())) {}
+  LibraryTest() : client_(client::MakeLibraryClient(&fake_)) {}
 
   client::FakeCluster fake_{3};
   Client client_;
@@ -231,8 +229,7 @@ TEST_F(LibraryTest, AClientThatSpreadsItsRangesAsksTheNodesInTurn) {
                           .slot = 9,
                           .revision = call.revision};
   });
-  Client client(std::make_unique<Client::Impl>(fake_.cluster, client::Options{},
-                                               fake_.MakeEnvironment(), true));
+  Client client(client::MakeLibraryClient(&fake_, true));
   for (int i = 0; i < 6; ++i) {
     std::uint64_t seen = 0;
     const Client::Reply reply =
@@ -313,8 +310,7 @@ TEST(LibraryCloseTest, WhatWasNotSentIsReportedAndNothingIsLeftWaiting) {
   std::promise<void> begun;
   std::promise<void> gate;
   {
-    auto client = std::make_unique<Client>(
-        std::make_unique<Client::Impl>(fake.cluster, client::Options{}, fake.MakeEnvironment()));
+    auto client = std::make_unique<Client>(client::MakeLibraryClient(&fake));
     client->RunAsync({Client::Operation::Kind::kPut, "first", "v"}, [&](const Client::Reply&) {
       begun.set_value();
       gate.get_future().wait();

@@ -108,14 +108,14 @@ TEST_F(BatchTest, WritesWithoutAnAnswerAreUnknownAndReadsAreNot) {
   EXPECT_EQ(results[3].code, Code::kUnavailable);
 }
 
-TEST_F(BatchTest, AnAnswerThatComesInThePauseSettlesItsOperation) {
+TEST_F(BatchTest, ALateAnswerSettlesItsOperationThoughTheNextNodeRefusesIt) {
   fake_.SetAnswers([](const api::CallBody&) { return FakeCluster::NoMajority(); });
   fake_.nodes[1].answer = [](const api::CallBody&) { return FakeCluster::Ok(77); };
   fake_.nodes[1].delay = Options{}.try_timeout + 1'000;
   const auto results = Run(Puts(3));
   EXPECT_EQ(CountOf(Code::kOk, results), 3U);
   EXPECT_EQ(results[2].slot, 77U);
-  EXPECT_EQ(fake_.order, std::vector<NodeId>({1, 1, 1})) << "nobody else was asked";
+  EXPECT_EQ(fake_.order, std::vector<NodeId>({1, 1, 1, 2, 2, 2}));
 }
 
 TEST_F(BatchTest, LooksForLateAnswersBeforeItGivesUp) {
@@ -224,6 +224,76 @@ TEST_F(BatchTest, WhereAllNodesRefuseTheReasonIsToldAtOnce) {
   EXPECT_EQ(CountOf(Code::kUsage, results), 3U);
   EXPECT_EQ(results[0].message, "the client belongs to another cluster");
   EXPECT_LT(fake_.now - before, 1'000'000U);
+}
+
+TEST_F(BatchTest, ABusyNodeIsNotAskedTwiceAndItsQueueIsNoTimeout) {
+  Micros free_at = 0;
+  fake_.nodes[1].answer = [&](const api::CallBody&) {
+    free_at = std::max<Micros>(free_at, fake_.now) +
+              15'000;  // 512 operations take longer than the timeout.
+    fake_.nodes[1].delay = free_at - fake_.now;
+    return FakeCluster::Ok(11);
+  };
+  EXPECT_EQ(CountOf(Code::kOk, Run(Puts(1000))), 1000U);
+  EXPECT_EQ(fake_.order.size(), 1000U);
+}
+
+TEST_F(BatchTest, OperationsThatKeepFinishingDoNotKeepALostOneOpen) {
+  fake_.SetAnswers([](const api::CallBody& body) -> std::optional<api::ReplyBody> {
+    return std::holds_alternative<api::Write>(body) ? std::nullopt
+                                                    : std::optional(FakeCluster::Ok(11));
+  });
+  fake_.nodes[1].delay = fake_.nodes[2].delay = fake_.nodes[3].delay = 1'000;
+  Client client(fake_.cluster, options_, fake_.MakeEnvironment());
+  const Micros deadline = fake_.now + options_.timeout + 100'000;
+  std::optional<Code> put;
+  client.Submit({Op::kPut, "k", "v"}, [&](const OperationResult& result) { put = result.code; });
+  while (fake_.now < deadline) {
+    ASSERT_TRUE(client.Run({{std::nullopt, "k", ""}}).at(0).ok());
+  }
+  EXPECT_EQ(put, Code::kUnknownOutcome);
+  EXPECT_GT(client.loop().retransmissions, 1U);
+}
+
+TEST_F(BatchTest, NoCallWaitsForAnother) {
+  fake_.SetAnswers([](const api::CallBody& body) -> std::optional<api::ReplyBody> {
+    return std::holds_alternative<api::Read>(body) ? std::nullopt
+                                                   : std::optional(FakeCluster::Ok(11));
+  });
+  Client client(fake_.cluster, options_, fake_.MakeEnvironment());
+  const Micros began = fake_.now;
+  client.Submit({std::nullopt, "unanswered", ""}, [](const OperationResult&) {});
+  EXPECT_TRUE(client.Put("k", "v").ok());
+  EXPECT_TRUE(client.Run(Puts(3)).at(2).ok());
+  EXPECT_TRUE(client.AskLease({}).ok());
+  EXPECT_EQ(fake_.now, began);
+}
+
+TEST_F(BatchTest, AWriteWaitsForEarlierOnesOnlyUntilItsOwnTimeout) {
+  fake_.SetAnswers([](const api::CallBody&) { return std::nullopt; });
+  Client client(fake_.cluster, options_, fake_.MakeEnvironment());
+  client.Submit({Op::kPut, "first", "v"}, [](const OperationResult&) {});
+  client.loop().RunUntil([this] { return !fake_.order.empty(); });
+  client.SetTimeout(kSecond / 2);
+  const Micros began = fake_.now;
+  EXPECT_EQ(client.Put("abandoned", "v").code, Code::kUnknownOutcome);
+  EXPECT_EQ(client.Put("behind both", "v").code, Code::kUnavailable);
+  EXPECT_LT(fake_.now - began, kSecond + 20'000);
+}
+
+TEST_F(BatchTest, ClosingEndsAllOperationsWithinASecondAndWithTheirTrueOutcomes) {
+  fake_.SetAnswers([](const api::CallBody&) { return std::nullopt; });
+  Client client(fake_.cluster, options_, fake_.MakeEnvironment());
+  std::vector<OperationResult> results;
+  for (const Operation& put : Puts(600)) {
+    client.Submit(put, [&](const OperationResult& result) { results.push_back(result); });
+  }
+  client.loop().RunUntil([this] { return !fake_.order.empty(); });
+  const Micros began = fake_.now;
+  client.Close();
+  EXPECT_EQ(fake_.now - began, kSecond);
+  EXPECT_EQ(CountOf(Code::kUnknownOutcome, results), fake_.order.size());
+  EXPECT_EQ(CountOf(Code::kUnavailable, results), 600 - fake_.order.size());
 }
 
 TEST_F(BatchTest, AnEmptyBatchHasNoResults) { EXPECT_TRUE(Run({}).empty()); }

@@ -9,9 +9,10 @@ namespace {
 
 class LinkTest : public ::testing::Test {
  protected:
-  /// Sends Hello for at most five seconds.
   void Greet() {
-    link_.Greet(options_, fake_.now + 5 * kSecond, [](const api::ClientReply&) { return false; });
+    for (link_.Greet(options_); link_.PollGreeting(options_);) {
+      (void)link_.Receive(fake_.now + 10'000);
+    }
   }
 
   FakeCluster fake_{2};
@@ -89,18 +90,12 @@ TEST_F(LinkTest, EachConnectionIsToldWhichClusterIsMeant) {
   }
 }
 
-TEST_F(LinkTest, ListeningEndsWithTheTimeOrWithEnough) {
-  for (int i = 0; i < 3; ++i) {
-    ASSERT_TRUE(link_.Send(api::Read{"key"}).ok());
+TEST_F(LinkTest, CallsThatGreetAtOnceShareOneHello) {
+  for (int call = 0; call < 3; ++call) {
+    link_.Greet(options_);
+    EXPECT_TRUE(link_.PollGreeting(options_));
   }
-  int heard = 0;
-  const Micros until = fake_.now + kSecond;
-  link_.Listen(until, [&](const api::ClientReply&) { return ++heard == 2; });
-  EXPECT_EQ(heard, 2);
-  EXPECT_LT(fake_.now, until);
-  link_.Listen(until, [&](const api::ClientReply&) { return ++heard == 9; });
-  EXPECT_EQ(heard, 3);
-  EXPECT_EQ(fake_.now, until);
+  EXPECT_EQ(node_.hellos, 1);
 }
 
 }  // namespace

@@ -18,8 +18,10 @@ class RouteTest : public ::testing::Test {
   /// The node refuses this client, and has already told it so.
   void Refuse(NodeId node, Code code, const std::string& why) {
     fake_.nodes.at(node).refuses = api::Answer{code, why, 0, "", 0};
-    links_.at(node).Greet(options_, fake_.now + kSecond,
-                          [](const api::ClientReply&) { return false; });
+    Link& link = links_.at(node);
+    for (link.Greet(options_); link.PollGreeting(options_);) {
+      (void)link.Receive(fake_.now + 10'000);
+    }
   }
 
   FakeCluster fake_{3};
