@@ -9,6 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/json_input.h"
 #include "base/text/lines.h"
+#include "base/text/number.h"
 #include "base/text/text.h"
 #include "base/text/time_input.h"
 #include "cli/data/export_reader.h"
@@ -129,7 +130,7 @@ void Arguments(std::string_view bytes) {
   (void)text::ParseDuration(word);
   (void)text::ParseTime(word);
   (void)MayBeSecret(word);
-  (void)terminal::ParseNumber(word, 1000);
+  (void)text::ParseNumber(word, 1000);
   (void)ParseHash(word);
   (void)json::ParseLeaseId(word);
   (void)keys::ParsePublicKey(word);

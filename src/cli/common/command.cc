@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/common/return_if_error.h"
+#include "base/text/number.h"
 #include "cli/terminal/command_line.h"
 #include "config/find_cluster_file.h"
 
@@ -116,7 +117,7 @@ CLI::Option* AddNodes(CLI::App* command, const char* name, std::vector<NodeId>* 
 
 CLI::Validator LeaseSeconds() {
   const auto check = [](const std::string& word) {
-    return terminal::ParseNumber(word, api::kMaxLeaseSeconds).value_or(0) < api::kMinLeaseSeconds
+    return text::ParseNumber(word, api::kMaxLeaseSeconds).value_or(0) < api::kMinLeaseSeconds
                ? "a lease lasts whole seconds, from 1s to 365d"
                : "";
   };

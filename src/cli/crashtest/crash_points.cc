@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/text/lines.h"
+#include "base/text/number.h"
 #include "base/text/text.h"
-#include "cli/terminal/command_line.h"
 
 namespace cairn::cli {
 namespace {
@@ -221,7 +221,7 @@ Result<CrashPoint> ParseCrashPoint(const std::string& arg, const std::string& na
                                    std::uint32_t mark) {
   const std::size_t colon = arg.find(':');
   const auto number = static_cast<std::uint32_t>(
-      terminal::ParseNumber(arg.substr(0, colon), kMaxCallNumber).value_or(0));
+      text::ParseNumber(arg.substr(0, colon), kMaxCallNumber).value_or(0));
   const FaultSpec* const spec = FindFaultSpec(arg.substr(colon + 1));
   if (number == 0 || spec == nullptr) {
     return Status::Usage(text::Quote(arg) +

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <climits>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -19,40 +18,17 @@
 #include "base/system/clock.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
+#include "cli/crashtest/baseline.h"
 #include "cli/crashtest/crash_report.h"
 #include "cli/crashtest/junit_file.h"
 #include "cli/crashtest/point_runner.h"
 #include "cli/crashtest/run_driver.h"
 #include "cli/locks/interrupt.h"
-#include "cli/locks/supervised_command.h"
 #include "cli/render/render.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
-
-constexpr std::uint32_t kMaxCountedWrites = 1'000'000;
-
-void RemoveRunFolder(const std::string& folder) {
-  std::error_code ignored;
-  std::filesystem::remove_all(folder, ignored);
-}
-
-/// Returns kUsage with `problem`, the tail of `file` in `folder`, and the output of the services.
-/// Deletes the folder if there is no output.
-Status UsageErrorWithOutput(const std::string& problem, const std::string& folder,
-                            const std::string& file, const std::string& services = "") {
-  const std::string lines = FormatOutputTail(folder + file) + services;
-  if (lines.empty()) {
-    RemoveRunFolder(folder);
-    return Status::Usage(problem);
-  }
-  return Status::Usage(problem + "\n" + lines + "its output is in " + folder + file);
-}
-
-std::size_t CountCalls(const CrashRun& run, CallKind kind) {
-  return static_cast<std::size_t>(std::ranges::count(run.calls(), kind, &CallRecord::kind));
-}
 
 Micros EstimateFaultWait(Fault fault, const RunOptions& options) {
   switch (fault) {
@@ -214,144 +190,19 @@ class Crashtest {
   }
 
   Status TestAll() {
-    const auto callback = [this](const CrashPoint& point, CrashRun run, const std::string& folder) {
-      CAIRN_RETURN_IF_ERROR(CheckRun(run, folder));
-      return point.number == 0 ? OnBaselineRun(std::move(run), folder)
-                               : OnPointRun(point, run, folder);
-    };
-    const RunOptions& run = options_.run;
     if (!options_.point) {
-      // The second run without a fault shows which parts of the keys are random.
-      CAIRN_RETURN_IF_ERROR(runner_->TestPoints(run, {CrashPoint{}}, callback));
-      CAIRN_RETURN_IF_ERROR(runner_->TestPoints(run, {CrashPoint{}}, callback));
-      CAIRN_RETURN_IF_ERROR(run.services.empty() ? Status::Ok() : CheckServicesAreTested());
-      PrintPlan(*std::exchange(first_run_, std::nullopt));
+      const Result<Baseline> baseline =
+          RecordBaseline(&*runner_, options_.run, faults_, options_.all_calls);
+      CAIRN_RETURN_IF_ERROR(baseline.status());
+      plan_ = baseline->plan;
+      PrintPlan(baseline->run);
     }
-    return runner_->TestPoints(run, plan_.points, callback);
-  }
-
-  /// Runs the command and the check once without the services. If that makes no difference, no
-  /// point could test the services. In a correct test this run fails or hangs, so its timeout is
-  /// only about the duration of a normal run.
-  Status CheckServicesAreTested() {
-    RunOptions without_services = options_.run;
-    without_services.services.clear();
-    without_services.timeout = first_run_->took() + 2 * kSecond;
-    const auto count = [](const CrashRun& run) {
-      return std::ranges::count_if(run.calls(), &CallRecord::number);
+    const auto callback = [this](const CrashPoint& point, const CrashRun& run,
+                                 const std::string& folder) {
+      CAIRN_RETURN_IF_ERROR(CheckRun(options_.run, run, folder));
+      return OnPointRun(point, run, folder);
     };
-    const auto callback = [&](const CrashPoint& /*point*/, const CrashRun& run,
-                              const std::string& folder) {
-      RemoveRunFolder(folder);
-      if (run.code() != 0 || run.setup_exit_code() != 0 || run.exit_code() != 0) {
-        return Status::Ok();
-      }
-      return run.check_exit_code() == 0
-                 ? Status::Usage(
-                       "the test passes without --service too; let the command or --check "
-                       "verify what the service does")
-             : count(run) >= count(*first_run_)
-                 ? Status::Usage(
-                       "no call of --service is a crash point; let the command wait until "
-                       "the service has done its work")
-                 : Status::Ok();
-    };
-    return runner_->TestPoints(without_services, {CrashPoint{}}, callback);
-  }
-
-  [[nodiscard]] Status UsageErrorWithServiceOutput(const std::string& problem,
-                                                   const std::string& folder) const {
-    return Status::Usage(fmt::format("{}\n{}the files of this run are in {}", problem,
-                                     FormatServiceOutput(options_.run, folder), folder));
-  }
-
-  /// Returns an error if the whole test must stop.
-  [[nodiscard]] Status CheckRun(const CrashRun& run, const std::string& folder) const {
-    if (run.has_service_exited()) {
-      return UsageErrorWithServiceOutput(run.message(), folder);
-    }
-    if (static_cast<Code>(run.code()) == Code::kUsage) {
-      RemoveRunFolder(folder);
-      return Status::Usage(run.message());
-    }
-    if (run.code() != 0) {
-      return Status::Other(run.message() + "\nthe files of this run are in " + folder);
-    }
-    if (run.setup_exit_code() != 0) {
-      return UsageErrorWithOutput("--setup " + DescribeFailure(run.setup_exit_code(), ""), folder,
-                                  kSetupOutputFile);
-    }
-    if (run.exit_code() == SupervisedCommand::kCannotRun &&
-        FormatOutputTail(folder + kCommandOutputFile).empty()) {
-      RemoveRunFolder(folder);
-      return Status::Usage("can't run " + text::Quote(options_.run.command.front(), PATH_MAX) +
-                           "; check that it exists and is executable, and write ./NAME for a file "
-                           "in this directory");
-    }
-    return Status::Ok();
-  }
-
-  [[nodiscard]] std::string DescribeFailure(int exit_code, const char* when) const {
-    return exit_code == kTimedOutExitCode
-               ? fmt::format("did not end within {} s{}; fix it, or raise --timeout",
-                             static_cast<double>(options_.run.timeout) / kSecond, when)
-               : fmt::format("fails{} (exit {}); it must pass on a new cluster", when, exit_code);
-  }
-
-  /// Returns why this run without a fault can't serve as a baseline, or "" if it can.
-  [[nodiscard]] std::string FindBaselineProblem(const CrashRun& run) const {
-    if (CountCalls(run, crashtest::WRITE) >= kMaxCountedWrites) {
-      return "makes " + text::CountText(kMaxCountedWrites) +
-             " writes or more; test a smaller workload";
-    }
-    if (run.exit_code() != 0) {
-      return DescribeFailure(run.exit_code(), first_run_ ? " in its second run without a crash"
-                                                         : " even without a crash");
-    }
-    if (run.has_misplaced_mark()) {
-      return "sets its marks out of order; --begin must come first, and alternate with --end";
-    }
-    if (first_run_ || !PlanCrashPoints(run, run, faults_, false).points.empty()) {
-      return "";
-    }
-    if (run.calls().empty()) {
-      return options_.run.etcd_port != 0
-                 ? fmt::format("made no call; it must use 127.0.0.1:{}", options_.run.etcd_port)
-                 : "made no call; it must use the cluster in $CAIRN_CONFIG, $ETCDCTL_ENDPOINTS or "
-                   "$CAIRN_HTTP_URL";
-    }
-    return fmt::format(
-        "has no crash point: it makes no {}{}{}; check --faults, --prefix and the marks",
-        faults_.contains(Fault::kOutage) ? "call" : GetFaultSpec(*faults_.begin()).requirement,
-        options_.run.prefix.empty() ? "" : " under the prefix " + text::Quote(options_.run.prefix),
-        run.marks() > 0 ? " between --begin and --end" : "");
-  }
-
-  Status OnBaselineRun(CrashRun run, const std::string& folder) {
-    const std::string services = FormatServiceOutput(options_.run, folder);
-    if (const std::string problem = FindBaselineProblem(run); !problem.empty()) {
-      return UsageErrorWithOutput("the command " + problem, folder, kCommandOutputFile, services);
-    }
-    if (run.check_exit_code() != 0) {
-      return UsageErrorWithOutput(
-          "--check " + DescribeFailure(run.check_exit_code(), " even without a crash"), folder,
-          kCheckOutputFile, services);
-    }
-    if (first_run_ && first_run_->has_killed_service() && run.has_killed_service()) {
-      return UsageErrorWithServiceOutput(
-          fmt::format(
-              "--service did not end within {} s after SIGTERM, and was killed; make it "
-              "handle that signal",
-              static_cast<double>(std::min(kServiceStopTimeout, options_.run.timeout)) / kSecond),
-          folder);
-    }
-    RemoveRunFolder(folder);
-    if (first_run_) {
-      plan_ = PlanCrashPoints(*first_run_, run, faults_, options_.all_calls);
-    } else {
-      first_run_ = std::move(run);
-    }
-    return Status::Ok();
+    return runner_->TestPoints(options_.run, plan_.points, callback);
   }
 
   void PrintPlan(const CrashRun& run) {
@@ -508,7 +359,6 @@ class Crashtest {
   std::vector<std::string> left_out_;
   std::string root_;  // Holds one folder for each run.
   std::optional<PointRunner> runner_;
-  std::optional<CrashRun> first_run_;  // Kept until the points are planned.
   CrashPlan plan_;
   std::vector<PointReport> reports_;
   text::Json json_ = {{"writes", nullptr},

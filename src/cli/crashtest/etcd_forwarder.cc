@@ -16,8 +16,8 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/file.h"
+#include "base/text/number.h"
 #include "cli/crashtest/application.h"
-#include "cli/terminal/command_line.h"
 #include "net/wire/tcp.h"
 #include "offline/new_cluster_text.h"
 #include "storage/files/files.h"
@@ -89,7 +89,7 @@ Status RunEtcdForwarder(std::uint16_t etcd_port, const std::vector<std::string>&
       flags, [](const std::string& each) { return each.starts_with(kListenFlag); });
   const std::string address = flag == flags.end() ? "" : flag->substr(kListenFlag.size());
   const std::size_t colon = address.rfind(':');
-  const auto port = terminal::ParseNumber(address.substr(colon + 1), UINT16_MAX);
+  const auto port = text::ParseNumber(address.substr(colon + 1), UINT16_MAX);
   if (colon == std::string::npos || !port) {
     return Status::Usage(fmt::format("$TEST_ASSET_ETCD needs {}HOST:PORT", kListenFlag));
   }

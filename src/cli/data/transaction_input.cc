@@ -15,6 +15,7 @@
 #include "base/common/return_if_error.h"
 #include "base/text/input_error.h"
 #include "base/text/json_input.h"
+#include "base/text/number.h"
 #include "base/text/text.h"
 #include "cli/terminal/command_line.h"
 
@@ -69,8 +70,7 @@ Result<Compare> ParseOperand(Compare compare, const Line& line, std::size_t offs
                ? Result<Compare>(compare)
                : TxnSyntaxError(line, offset, "lease must be compared with a lease id or 0");
   }
-  const auto number =
-      terminal::ParseNumber(word.value(), std::numeric_limits<std::uint64_t>::max());
+  const auto number = text::ParseNumber(word.value(), std::numeric_limits<std::uint64_t>::max());
   if (!number) {
     return TxnSyntaxError(
         line, offset, std::string(json::NameOf(compare.field)) + " must be compared with a number");
@@ -290,7 +290,7 @@ struct OperationArgs {
       return true;
     }
     if (operation == "get" && name == "--limit") {
-      const auto number = terminal::ParseNumber(value, std::numeric_limits<std::uint64_t>::max());
+      const auto number = text::ParseNumber(value, std::numeric_limits<std::uint64_t>::max());
       limit = number.value_or(0);
       return number.has_value();
     }

@@ -6,6 +6,7 @@
 
 #include "base/common/limits.h"
 #include "base/text/duration.h"
+#include "base/text/number.h"
 #include "cli/terminal/command_line.h"
 
 namespace cairn::cli {
@@ -22,7 +23,7 @@ std::optional<std::uint64_t> ParseFaultMillis(const std::string& argument) {
   constexpr std::uint64_t kMaxMillis = std::numeric_limits<std::uint32_t>::max();
   const std::optional<Micros> time = text::ParseDuration(argument);
   if (!time) {
-    return terminal::ParseNumber(argument, kMaxMillis);
+    return text::ParseNumber(argument, kMaxMillis);
   }
   return *time % 1000 == 0 && *time / 1000 <= kMaxMillis ? std::optional(*time / 1000)
                                                          : std::nullopt;

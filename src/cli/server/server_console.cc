@@ -11,6 +11,7 @@
 #include "base/common/limits.h"
 #include "base/text/input_error.h"
 #include "base/text/nearest.h"
+#include "base/text/number.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
 #include "cli/render/render.h"
@@ -158,7 +159,7 @@ ConsolePage ServerConsole::PrintBlockchain(const Arguments& arguments) {
   const Slot tip = node_->ledger().head().tip;
   std::vector<Slot> numbers;
   for (const std::string& argument : arguments) {
-    if (const auto number = terminal::ParseNumber(argument, std::numeric_limits<Slot>::max())) {
+    if (const auto number = text::ParseNumber(argument, std::numeric_limits<Slot>::max())) {
       numbers.push_back(*number);
     }
   }

@@ -12,6 +12,7 @@
 #include "api/transaction_format.h"
 #include "base/text/input_error.h"
 #include "base/text/nearest.h"
+#include "base/text/number.h"
 #include "base/text/text.h"
 #include "cli/common/command.h"
 #include "cli/common/help_command.h"
@@ -120,8 +121,7 @@ NodeId ParseStaleGetNode(std::string_view name, const std::vector<std::string>& 
   }
   const std::size_t node = arguments[1] == "--stale" ? 2 : 1;
   return arguments[node] == "--node" && arguments[node == 2 ? 1 : 3] == "--stale"
-             ? static_cast<NodeId>(
-                   terminal::ParseNumber(arguments[node + 1], kMaxNodes).value_or(0))
+             ? static_cast<NodeId>(text::ParseNumber(arguments[node + 1], kMaxNodes).value_or(0))
              : 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/text/input_error.h"
 #include "base/text/lines.h"
+#include "base/text/number.h"
 #include "base/text/text.h"
 
 namespace cairn::terminal {
@@ -255,15 +256,6 @@ Result<CommandLine> ParseCommandLine(std::string_view line, std::size_t* error_o
                         error_offset);
 }
 
-std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || number > max) {
-    return std::nullopt;
-  }
-  return number;
-}
-
 Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& arguments) {
   std::vector<NodeId> ids;
   for (const std::string& argument : arguments) {
@@ -275,7 +267,7 @@ Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& argumen
         continue;  // "1, 3" typed with a space arrives as "1," and "3".
       }
       text.remove_prefix(text.size() > 1 && EqualsIgnoreCase(text.substr(0, 1), "P") ? 1 : 0);
-      const std::optional<std::uint64_t> id = ParseNumber(text, kMaxNodes);
+      const std::optional<std::uint64_t> id = text::ParseNumber(text, kMaxNodes);
       if (!id || *id == 0) {
         return Status::Usage(text::Quote(text) + " is no node; write a number from 1 to " +
                              std::to_string(kMaxNodes));

@@ -38,9 +38,6 @@ struct CommandLine {
 /// Like ParseCommandLine, for space-separated arguments without a command name.
 [[nodiscard]] Result<CommandLine> ParseArguments(std::string_view line, std::size_t* error_offset);
 
-/// Parses all of `text` as a decimal number of at most `max`. Returns nullopt otherwise.
-[[nodiscard]] std::optional<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max);
-
 /// Parses node ids such as "2" or "P2". An argument may hold several ids, separated by commas or
 /// spaces. Returns kUsage if an id is invalid.
 [[nodiscard]] Result<std::vector<NodeId>> ParseNodeIds(const std::vector<std::string>& arguments);
