@@ -154,9 +154,10 @@ cairn_library(server FOLDERS src/node/start src/health src/cli/terminal src/cli/
 cairn_library(offline FOLDERS src/offline
               USES cairn_storage cairn_client spdlog::spdlog fmt::fmt COLD)
 cairn_library(dev FOLDERS src/dev USES cairn_server cairn_offline COLD)
+cairn_library(crashtest FOLDERS src/crashtest src/process USES cairn_dev COLD)
 cairn_library(cli FOLDERS src/cli
               EXCEPT src/cli/load src/cli/render src/cli/server src/cli/terminal
-              USES cairn_dev cairn_load CLI11::CLI11 COLD)
+              USES cairn_crashtest cairn_load CLI11::CLI11 COLD)
 
 add_executable(cairn src/cli/main.cc)
 # The linker keeps the first copy of each template, so the optimised objects come before the cold ones.

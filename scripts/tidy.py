@@ -33,7 +33,8 @@ SINGLE_FILES = ("src/verifiers/cairn_verify.py",)
 LAYERS = (
     {"src/cli": (".", "dev", "shell", "admin crashtest data", "backup", "locks proofs", "common server",
                  "help load render", "terminal")},
-    {"src/dev": (".",)},
+    {"src/crashtest": (".",)},
+    {"src/dev": (".",), "src/process": (".",)},
     {"src/offline": (".",), "src/health": (".",)},
     {"src/node": ("start", ".", "ports")},
     {"src/client": (".",)},
@@ -73,7 +74,7 @@ PACKAGES = (
     ("xxHash", re.compile(r"xxhash\.h"), ("storage", "src/formats/backup", "src/core/kv"), 1),
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"),
-     ("src/net", "src/node/ports/etcd", "src/node/faults", "src/cli/crashtest"), None),
+     ("src/net", "src/node/ports/etcd", "src/node/faults", "src/crashtest"), None),
     ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/base/common/printable.cc", "src/core/chain",
                                             "src/net/wire/curve.cc"), None),
     ("OpenSSL", re.compile(r"openssl/"), ("src/core/chain/sha256.cc", "src/base/keys/authority.cc",
@@ -101,8 +102,8 @@ FILE_WRITERS = tuple("src/" + name for name in (
     "offline/output_file.", "cli/server/log.cc", "cli/server/service_manager.cc",
     "offline/new_cluster.cc", "offline/new_directories.cc", "offline/output_directory.cc",
     "dev/background.cc", "dev/dev_file.cc", "dev/dev_members.cc", "dev/dev_nodes.cc",
-    "dev/dev_page_server.cc", "cli/crashtest/crash_report.cc", "cli/crashtest/crash_run.cc",
-    "cli/crashtest/etcd_forwarder.cc", "cli/crashtest/point_runner.cc", "cli/crashtest/test_cluster."))
+    "dev/dev_page_server.cc", "crashtest/crash_report.cc", "crashtest/crash_run.cc",
+    "crashtest/etcd_forwarder.cc", "crashtest/point_runner.cc", "crashtest/test_cluster."))
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 TEST = re.compile(r"^\s*(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+)\s*(?:,\s*(\w+))?")
@@ -213,7 +214,7 @@ def check_includes(root):
 
 
 def check_outputs(root):
-    for path in files_below(root, ("src/cli", "src/dev", "src/offline"), SOURCES):
+    for path in files_below(root, ("src/cli", "src/crashtest", "src/dev", "src/offline"), SOURCES):
         for number, line in enumerate(lines_of(root, path), 1):
             if not path.startswith(FILE_WRITERS) and WRITES_FILE.search(line.split("//")[0]):
                 yield path, number, "this may destroy a user's file: use offline/output_file.h"

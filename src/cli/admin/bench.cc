@@ -22,11 +22,11 @@
 #include "cli/admin/write_record.h"
 #include "cli/common/invocation.h"
 #include "cli/load/report.h"
-#include "cli/locks/interrupt.h"
 #include "client/library/library.h"
 #include "client/membership_view.h"
 #include "health/summary.h"
 #include "net/wire/tcp.h"
+#include "process/interrupt.h"
 
 namespace cairn::cli {
 namespace {
@@ -133,7 +133,7 @@ Status Bench::Prepare() {
     if (args_.record == "-") {
       return Status::Usage("--record needs the name of a file");
     }
-    CatchInterrupts();
+    process::CatchInterrupts();
   }
   Result<config::Cluster> loaded = LoadClientCluster(global_);
   CAIRN_RETURN_IF_ERROR(loaded.status());
@@ -174,7 +174,7 @@ Status Bench::ChooseKeys(client::Client* client) {
     static std::string message;  // The handler may read it until the process ends.
     message = "\ncairn bench: interrupted; `cairn del " + prefixes.write +
               " --prefix` deletes the keys that it wrote\n";
-    PrintOnInterrupt(message.c_str());
+    process::PrintOnInterrupt(message.c_str());
     if (args_.fill || options_.op == load::LoadOp::kPut) {
       return Status::Ok();
     }
@@ -255,7 +255,7 @@ Status Bench::Record() {
   options.on_write = std::bind_front(&RecordWriter::Add, &*record_);
   bool is_stopped = false;
   options.should_stop = [&] {
-    return is_stopped = is_stopped || TakeInterrupt() != 0 || record_->has_failed();
+    return is_stopped = is_stopped || process::TakeInterrupt() != 0 || record_->has_failed();
   };
   const Result<load::BenchRun> run = RunOnce("put", options, 1);
   CAIRN_RETURN_IF_ERROR(record_->Finish());

@@ -12,12 +12,12 @@
 #include "base/common/return_if_error.h"
 #include "cli/admin/admin_commands.h"
 #include "cli/common/command_outcome.h"
-#include "cli/locks/interrupt.h"
 #include "cli/render/members_text.h"
 #include "client/member_change.h"
 #include "config/add_entry.h"
 #include "config/members_file.h"
 #include "health/summary.h"
+#include "process/interrupt.h"
 
 namespace cairn::cli {
 namespace {
@@ -297,11 +297,11 @@ int RunMemberChange(const Invocation& command, const MemberSubcommand& change,
   };
   // Catch the signal, so that it ends the wait with a message on the state of the change.
   if (command.streams.console_client == nullptr) {
-    CatchInterrupts();
+    process::CatchInterrupts();
   }
   return ReportAdminOutcome(command, name,
                             ExecuteMemberChange(command.client, change, args, report,
-                                                [] { return TakeInterrupt() == 0; }));
+                                                [] { return process::TakeInterrupt() == 0; }));
 }
 
 void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,

@@ -16,10 +16,10 @@
 #include "base/text/text.h"
 #include "cli/admin/admin_commands.h"
 #include "cli/common/command_outcome.h"
-#include "cli/locks/interrupt.h"
 #include "cli/render/retention_text.h"
 #include "client/admin.h"
 #include "client/erasure.h"
+#include "process/interrupt.h"
 
 namespace cairn::cli {
 namespace {
@@ -194,7 +194,8 @@ int RunPrune(const Invocation& command, const RetentionArgs& args) {
                                              : PromptForClusterName(command, "up to now");
   const auto progress = [&command](const std::string& step) {
     if (command.streams.console_client == nullptr) {
-      PrintOnInterrupt(kPruneInterrupted);  // The first step directly precedes the request.
+      process::PrintOnInterrupt(
+          kPruneInterrupted);  // The first step directly precedes the request.
     }
     *command.streams.err << "cairn prune: " << step << "\n" << std::flush;
   };

@@ -15,12 +15,12 @@
 #include "base/text/text.h"
 #include "cli/admin/trace_recording.h"
 #include "cli/common/command.h"
-#include "cli/locks/interrupt.h"
 #include "cli/render/colours.h"
 #include "cli/render/safe_output.h"
 #include "client/membership_view.h"
 #include "client/trace_feed.h"
 #include "offline/output_file.h"
+#include "process/interrupt.h"
 
 namespace cairn::cli {
 namespace {
@@ -116,7 +116,7 @@ Status TraceRunner::Prepare(const TraceArgs& args, const GlobalOptions& global) 
     return Status::Ok();
   }
   recording_.emplace(cluster_, nodes_);
-  CatchInterrupts();
+  process::CatchInterrupts();
   return offline::CheckOutput(html_path_, RecordingKind(recording_->Html()));
 }
 
@@ -157,7 +157,8 @@ Status TraceRunner::Run() {
       return Status::Unavailable(text::NodesText(nodes_) + " of " + cluster_.path +
                                  " did not answer; start them with `cairn server ID`");
     }
-    if (recording_ && (TakeInterrupt() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
+    if (recording_ &&
+        (process::TakeInterrupt() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
       return SaveRecording();
     }
     Print(merger_.TakeReady(now_()));

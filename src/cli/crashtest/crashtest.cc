@@ -18,50 +18,51 @@
 #include "base/system/clock.h"
 #include "base/text/plural.h"
 #include "base/text/text.h"
-#include "cli/crashtest/baseline.h"
-#include "cli/crashtest/crash_report.h"
-#include "cli/crashtest/junit_file.h"
-#include "cli/crashtest/point_runner.h"
-#include "cli/crashtest/run_driver.h"
-#include "cli/locks/interrupt.h"
 #include "cli/render/render.h"
+#include "crashtest/baseline.h"
+#include "crashtest/crash_report.h"
+#include "crashtest/junit_file.h"
+#include "crashtest/point_runner.h"
+#include "crashtest/run_driver.h"
+#include "process/interrupt.h"
 #include "storage/files/files.h"
 
 namespace cairn::cli {
 namespace {
 
-Micros EstimateFaultWait(Fault fault, const RunOptions& options) {
+Micros EstimateFaultWait(crashtest::Fault fault, const crashtest::RunOptions& options) {
   switch (fault) {
-    case Fault::kBefore:
-    case Fault::kAfter:
-    case Fault::kStale:
+    case crashtest::Fault::kBefore:
+    case crashtest::Fault::kAfter:
+    case crashtest::Fault::kStale:
       return 0;
-    case Fault::kWatch:
-    case Fault::kCompact:
-    case Fault::kLateWatch:
-    case Fault::kRollBack:
+    case crashtest::Fault::kWatch:
+    case crashtest::Fault::kCompact:
+    case crashtest::Fault::kLateWatch:
+    case crashtest::Fault::kRollBack:
       return options.settle / 2;
-    case Fault::kStall:
+    case crashtest::Fault::kStall:
       return options.StallDuration();
-    case Fault::kOutage:
-      return options.outage.value_or(kDefaultOutageDuration);
-    case Fault::kKill:
+    case crashtest::Fault::kOutage:
+      return options.outage.value_or(crashtest::kDefaultOutageDuration);
+    case crashtest::Fault::kKill:
       return options.settle;
-    case Fault::kTimeout:
-    case Fault::kLease:
-    case Fault::kLate:
-    case Fault::kOvertake:
-    case Fault::kFreeze:
+    case crashtest::Fault::kTimeout:
+    case crashtest::Fault::kLease:
+    case crashtest::Fault::kLate:
+    case crashtest::Fault::kOvertake:
+    case crashtest::Fault::kFreeze:
       break;
   }
   return 5 * kSecond;
 }
 
-std::string FormatEstimatedDuration(const std::vector<CrashPoint>& points,
+std::string FormatEstimatedDuration(const std::vector<crashtest::CrashPoint>& points,
                                     const CrashtestOptions& options, Micros run_duration) {
   Micros total = 0;
-  for (const CrashPoint& point : points) {
-    const bool runs_twice = point.fault == Fault::kAfter || point.fault == Fault::kKill;
+  for (const crashtest::CrashPoint& point : points) {
+    const bool runs_twice =
+        point.fault == crashtest::Fault::kAfter || point.fault == crashtest::Fault::kKill;
     total += run_duration * (runs_twice ? 2 : 1) + EstimateFaultWait(point.fault, options.run);
   }
   const Micros seconds = total / std::min<std::size_t>(options.jobs, points.size()) / kSecond + 1;
@@ -76,7 +77,7 @@ class Crashtest {
   /// Returns the exit code. After an interrupt, re-raises the signal, so that a calling script
   /// stops too.
   int Main() {
-    CatchInterrupts();
+    process::CatchInterrupts();
     std::signal(SIGCHLD, SIG_DFL);  // Ignoring SIGCHLD would lose the exit codes.
     Status status = Prepare();
     status = status.ok() ? TestAll() : status;
@@ -85,7 +86,8 @@ class Crashtest {
     const bool is_complete = status.ok();
     status = is_complete ? OverallStatus() : status;
     // If the test ran to its end, failed points explain the status, so JUnit needs no error case.
-    const bool is_error = !is_complete || std::ranges::none_of(reports_, &PointReport::is_failure);
+    const bool is_error =
+        !is_complete || std::ranges::none_of(reports_, &crashtest::PointReport::is_failure);
     const Status written = WriteJUnit(is_error ? status.message() : "", /*is_final=*/true);
     status = is_complete && !written.ok() ? written : status;
     if (options_.json) {
@@ -93,7 +95,7 @@ class Crashtest {
           OperationJson({"crashtest", {}, {}}, client::ToOperationResult(status), false);
       json.update(json_);
       json["left_out"] = left_out_;
-      json["injected"] = std::ranges::count_if(reports_, &PointReport::is_injected);
+      json["injected"] = std::ranges::count_if(reports_, &crashtest::PointReport::is_injected);
       *streams_.out << text::Dump(json) << "\n";
     } else if (status.ok()) {
       Print(Summary());
@@ -113,7 +115,7 @@ class Crashtest {
 
  private:
   Status Prepare() {
-    RunOptions& run = options_.run;
+    crashtest::RunOptions& run = options_.run;
     if (options_.timeout) {
       const Result<Micros> timeout =
           ResolveTimeout({.config = {}, .key = {}, .timeout = options_.timeout});
@@ -144,17 +146,18 @@ class Crashtest {
           fmt::format("can't create a folder in {}: {}; set TMPDIR to a writable directory", parent,
                       storage::ErrnoText(errno)));
     }
-    ::chmod(root_.c_str(), kSearchableMode);
+    ::chmod(root_.c_str(), crashtest::kSearchableMode);
     runner_.emplace(root_, options_.jobs);
     return Status::Ok();
   }
 
   Status ChooseFaults() {
-    const RunOptions& run = options_.run;
-    const FaultContext context{!run.check.empty(), !run.services.empty(), run.endpoints > 1};
+    const crashtest::RunOptions& run = options_.run;
+    const crashtest::FaultContext context{!run.check.empty(), !run.services.empty(),
+                                          run.endpoints > 1};
     if (options_.point) {
-      const Result<CrashPoint> point =
-          ParseCrashPoint(*options_.point, options_.call, options_.mark);
+      const Result<crashtest::CrashPoint> point =
+          crashtest::ParseCrashPoint(*options_.point, options_.call, options_.mark);
       CAIRN_RETURN_IF_ERROR(point.status());
       bool is_known = options_.process == "command" || options_.process == "unknown";
       for (std::size_t i = 1; i <= run.services.size(); ++i) {
@@ -169,20 +172,20 @@ class Crashtest {
       plan_.points.front().process = options_.process;
       faults_ = {point->fault};
     } else {
-      const auto faults = ParseFaults(options_.faults, context);
+      const auto faults = crashtest::ParseFaults(options_.faults, context);
       CAIRN_RETURN_IF_ERROR(faults.status());
       faults_ = faults.value();
     }
-    for (const FaultSpec& spec : AllFaultSpecs()) {
-      const std::string_view missing = MissingOption(spec.fault, context);
+    for (const crashtest::FaultSpec& spec : crashtest::AllFaultSpecs()) {
+      const std::string_view missing = crashtest::MissingOption(spec.fault, context);
       if (!missing.empty() && faults_.contains(spec.fault)) {
         return Status::Usage(fmt::format("the fault {} needs {}", spec.name, missing));
       }
       if (!faults_.contains(spec.fault) && !options_.point) {
-        untried_[spec.fault] =
-            fmt::format("use {}", spec.fault == Fault::kKill && !context.has_check    ? "--check"
-                                  : missing.empty() || spec.fault == Fault::kRollBack ? "--faults"
-                                                                                      : missing);
+        untried_[spec.fault] = fmt::format(
+            "use {}", spec.fault == crashtest::Fault::kKill && !context.has_check    ? "--check"
+                      : missing.empty() || spec.fault == crashtest::Fault::kRollBack ? "--faults"
+                                                                                     : missing);
         json_["not_tried"].push_back(spec.name);
       }
     }
@@ -191,28 +194,29 @@ class Crashtest {
 
   Status TestAll() {
     if (!options_.point) {
-      const Result<Baseline> baseline =
-          RecordBaseline(&*runner_, options_.run, faults_, options_.all_calls);
+      const Result<crashtest::PlannedTest> baseline =
+          crashtest::RecordBaseline(&*runner_, options_.run, faults_, options_.all_calls);
       CAIRN_RETURN_IF_ERROR(baseline.status());
       plan_ = baseline->plan;
       PrintPlan(baseline->run);
     }
-    const auto callback = [this](const CrashPoint& point, const CrashRun& run,
+    const auto callback = [this](const crashtest::CrashPoint& point, const crashtest::CrashRun& run,
                                  const std::string& folder) {
-      CAIRN_RETURN_IF_ERROR(CheckRun(options_.run, run, folder));
+      CAIRN_RETURN_IF_ERROR(crashtest::CheckRun(options_.run, run, folder));
       return OnPointRun(point, run, folder);
     };
     return runner_->TestPoints(options_.run, plan_.points, callback);
   }
 
-  void PrintPlan(const CrashRun& run) {
+  void PrintPlan(const crashtest::CrashRun& run) {
     const bool is_sample = plan_.points.size() < plan_.possible_points;
-    json_["writes"] = CountCalls(run, crashtest::WRITE);
+    json_["writes"] = crashtest::CountCalls(run, crashtest::WRITE);
     json_["sampled"] = is_sample;
     Print(fmt::format(
-        "{}, {}, {}; {}{}; about {}", text::Plural(CountCalls(run, crashtest::WRITE), "write"),
-        text::Plural(CountCalls(run, crashtest::READ), "read"),
-        text::Plural(CountCalls(run, crashtest::WATCH), "watch", "es"),
+        "{}, {}, {}; {}{}; about {}",
+        text::Plural(crashtest::CountCalls(run, crashtest::WRITE), "write"),
+        text::Plural(crashtest::CountCalls(run, crashtest::READ), "read"),
+        text::Plural(crashtest::CountCalls(run, crashtest::WATCH), "watch", "es"),
         text::Plural(plan_.possible_points, "crash point"),
         is_sample ? fmt::format("; testing an even sample of {}", plan_.points.size()) : "",
         FormatEstimatedDuration(plan_.points, options_, run.took())));
@@ -224,14 +228,16 @@ class Crashtest {
       LeaveOut(fmt::format("points at repeated calls are left out: --all-calls adds {}",
                            plan_.repeated_points));
     }
-    const auto is_excluded = [&run](const CallRecord& call) {
-      return call.kind() != crashtest::KEEP_ALIVE && !CallKindName(call.kind()).empty() &&
+    const auto is_excluded = [&run](const crashtest::CallRecord& call) {
+      return call.kind() != crashtest::KEEP_ALIVE &&
+             !crashtest::CallKindName(call.kind()).empty() &&
              (call.is_outside_prefix() || (run.marks() > 0 && call.mark() == 0));
     };
     if (const auto count = std::ranges::count_if(run.calls(), is_excluded); count > 0) {
       LeaveOut(fmt::format("calls outside --prefix or the marks: {}", count));
     }
-    if (const std::vector<std::string> names = ToFaultNames(plan_.not_applicable); !names.empty()) {
+    if (const std::vector<std::string> names = crashtest::ToFaultNames(plan_.not_applicable);
+        !names.empty()) {
       json_["not_applicable"] = names;
       LeaveOut(fmt::format("not applicable to these calls: {}", fmt::join(names, ", ")));
     }
@@ -244,24 +250,27 @@ class Crashtest {
   }
 
   void PrintSlowestRecovery() const {
-    const auto slowest = std::ranges::max_element(reports_, {}, [](const PointReport& report) {
-      return report.verdict == Verdict::kPassed ? report.recovery : 0;
-    });
-    if (slowest != reports_.end() && slowest->verdict == Verdict::kPassed) {
+    const auto slowest =
+        std::ranges::max_element(reports_, {}, [](const crashtest::PointReport& report) {
+          return report.verdict == crashtest::Verdict::kPassed ? report.recovery : 0;
+        });
+    if (slowest != reports_.end() && slowest->verdict == crashtest::Verdict::kPassed) {
       Print(fmt::format("the slowest recovery took {:.1f} s, at {}",
                         static_cast<double>(slowest->recovery) / kSecond, slowest->title));
     }
   }
 
-  Status OnPointRun(const CrashPoint& point, const CrashRun& run, const std::string& folder) {
-    PointReport report = BuildPointReport(options_.run, point, run, folder);
+  Status OnPointRun(const crashtest::CrashPoint& point, const crashtest::CrashRun& run,
+                    const std::string& folder) {
+    crashtest::PointReport report = crashtest::BuildPointReport(options_.run, point, run, folder);
     json_["points"].push_back(report.json);
     if (!report.is_failure()) {
-      RemoveRunFolder(folder);
+      crashtest::RemoveRunFolder(folder);
     }
-    const auto same_symptom = std::ranges::find_if(reports_, [&report](const PointReport& earlier) {
-      return !report.symptom.empty() && earlier.symptom == report.symptom;
-    });
+    const auto same_symptom =
+        std::ranges::find_if(reports_, [&report](const crashtest::PointReport& earlier) {
+          return !report.symptom.empty() && earlier.symptom == report.symptom;
+        });
     if (!options_.json || report.is_failure()) {
       *(options_.json ? streams_.err : streams_.out)
           << report.title << " ... " << report.result << "\n"
@@ -281,10 +290,11 @@ class Crashtest {
   }
 
   [[nodiscard]] std::string Summary() const {
-    const auto failed = std::ranges::count_if(reports_, &PointReport::is_failure);
-    const auto skipped = std::ranges::count(reports_, Verdict::kSkipped, &PointReport::verdict);
-    const auto helped = std::ranges::count_if(reports_, [](const PointReport& report) {
-      return report.verdict == Verdict::kPassed && !report.interventions.empty();
+    const auto failed = std::ranges::count_if(reports_, &crashtest::PointReport::is_failure);
+    const auto skipped = std::ranges::count(reports_, crashtest::Verdict::kSkipped,
+                                            &crashtest::PointReport::verdict);
+    const auto helped = std::ranges::count_if(reports_, [](const crashtest::PointReport& report) {
+      return report.verdict == crashtest::Verdict::kPassed && !report.interventions.empty();
     });
     return fmt::format(
         "{} of {} crash points {}{}{}", failed > 0 ? failed : std::ssize(reports_) - skipped,
@@ -294,14 +304,14 @@ class Crashtest {
   }
 
   [[nodiscard]] Status OverallStatus() const {
-    if (std::ranges::any_of(reports_, &PointReport::is_failure)) {
+    if (std::ranges::any_of(reports_, &crashtest::PointReport::is_failure)) {
       return {Code::kConditionFailed, Summary()};
     }
-    std::set<Fault> missed;
-    for (const PointReport& report : reports_) {
+    std::set<crashtest::Fault> missed;
+    for (const crashtest::PointReport& report : reports_) {
       missed.insert(report.fault);
     }
-    for (const PointReport& report : reports_) {
+    for (const crashtest::PointReport& report : reports_) {
       if (report.is_injected) {
         missed.erase(report.fault);
       }
@@ -313,30 +323,32 @@ class Crashtest {
             fmt::format("never injected: {}. The lines above say why each point was skipped. Make "
                         "the command wait until these calls have happened, or leave the fault out "
                         "of --faults",
-                        fmt::join(ToFaultNames(missed), ", "))};
+                        fmt::join(crashtest::ToFaultNames(missed), ", "))};
   }
 
   [[nodiscard]] Status WriteJUnit(const std::string& error, bool is_final) const {
-    std::string name = "crashtest " + FormatShellCommand(options_.run.command);
+    std::string name = "crashtest " + crashtest::FormatShellCommand(options_.run.command);
     for (const std::string& service : options_.run.services) {
       name += " with " + service;
     }
-    return options_.junit.empty() ? Status::Ok()
-                                  : WriteJUnitFile(options_.junit,
-                                                   {name, system::MonotonicNow() - start_time_,
-                                                    untried_, left_out_, error},
-                                                   reports_, is_final);
+    return options_.junit.empty()
+               ? Status::Ok()
+               : crashtest::WriteJUnitFile(
+                     options_.junit,
+                     {name, system::MonotonicNow() - start_time_, untried_, left_out_, error},
+                     reports_, is_final);
   }
 
   void PrintUntriedFaults() const {
-    std::map<std::string, std::set<Fault>> by_reason;
+    std::map<std::string, std::set<crashtest::Fault>> by_reason;
     for (const auto& [fault, reason] : untried_) {
       by_reason[reason].insert(fault);
     }
     std::vector<std::string> groups;
     groups.reserve(by_reason.size());
     for (const auto& [reason, faults] : by_reason) {
-      groups.push_back(fmt::format("{} ({})", fmt::join(ToFaultNames(faults), ", "), reason));
+      groups.push_back(
+          fmt::format("{} ({})", fmt::join(crashtest::ToFaultNames(faults), ", "), reason));
     }
     if (!groups.empty()) {
       Print(fmt::format("not tried: {}", fmt::join(groups, "; ")));
@@ -354,13 +366,13 @@ class Crashtest {
   const Micros start_time_ = system::MonotonicNow();
   CrashtestOptions options_;
   Streams streams_;
-  std::set<Fault> faults_;
-  std::map<Fault, std::string> untried_;  // Each with the flag that enables it.
+  std::set<crashtest::Fault> faults_;
+  std::map<crashtest::Fault, std::string> untried_;  // Each with the flag that enables it.
   std::vector<std::string> left_out_;
   std::string root_;  // Holds one folder for each run.
-  std::optional<PointRunner> runner_;
-  CrashPlan plan_;
-  std::vector<PointReport> reports_;
+  std::optional<crashtest::PointRunner> runner_;
+  crashtest::CrashPlan plan_;
+  std::vector<crashtest::PointReport> reports_;
   text::Json json_ = {{"writes", nullptr},
                       {"sampled", false},
                       {"not_tried", text::Json::array()},

@@ -6,12 +6,12 @@
 #include <string>
 
 #include "cli/common/streams.h"
-#include "cli/crashtest/run_driver.h"
+#include "crashtest/run_driver.h"
 
 namespace cairn::cli {
 
 struct CrashtestOptions {
-  RunOptions run;
+  crashtest::RunOptions run;
   std::string faults = "all";
   std::optional<std::string> point;
   std::string call;

@@ -1,8 +1,8 @@
 #include "cli/crashtest/crashtest_command.h"
 
 #include "cli/crashtest/crashtest.h"
-#include "cli/crashtest/etcd_forwarder.h"
 #include "cli/locks/lock_commands.h"
+#include "crashtest/etcd_forwarder.h"
 
 namespace cairn::cli {
 namespace {
@@ -61,7 +61,7 @@ void AddTestOptions(CLI::App* command, CrashtestOptions* options) {
       ->check(CLI::Range(1, 64));
   add("--junit", options->junit, "FILE", "also write the results as JUnit XML");
   command->add_flag("--json", options->json, "print JSON");
-  command->add_option(kForwardOption, options->forward_to)->group("");
+  command->add_option(crashtest::kForwardOption, options->forward_to)->group("");
 }
 
 }  // namespace
@@ -104,9 +104,10 @@ void AddCrashtest(CLI::App* app, const std::shared_ptr<Context>& context) {
   command->callback([options, context] {
     const Streams& streams = context->streams;
     if (options->begin || options->end || options->forward_to) {
-      const Status sent = options->forward_to ? RunEtcdForwarder(*options->forward_to,
-                                                                 options->run.command, streams.out)
-                                              : SendMark(options->begin);
+      const Status sent =
+          options->forward_to
+              ? crashtest::RunEtcdForwarder(*options->forward_to, options->run.command, streams.out)
+              : crashtest::SendMark(options->begin);
       *context->exit_code = sent.ok() ? 0 : ReportError(streams, options->json, "crashtest", sent);
     } else {
       *context->exit_code = RunCrashtest(*options, streams);

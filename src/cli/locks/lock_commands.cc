@@ -9,10 +9,10 @@
 #include "base/system/clock.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
-#include "cli/locks/interrupt.h"
 #include "cli/locks/lease_commands.h"
-#include "cli/locks/supervised_command.h"
 #include "client/recipes/lock_queue.h"
+#include "process/interrupt.h"
+#include "process/supervised_command.h"
 
 namespace cairn::cli {
 namespace {
@@ -30,7 +30,7 @@ struct LockArgs {
 };
 
 /// Keeps the lease alive until the command exits. Returns its exit code, or 4 if the lock is lost.
-int KeepLeaseUntilExit(const SupervisedCommand& command, client::LeaseKeeper* lease,
+int KeepLeaseUntilExit(const process::SupervisedCommand& command, client::LeaseKeeper* lease,
                        const Streams& streams) {
   for (bool lost = false;;) {
     const std::optional<int> code = command.TakeExitCode();
@@ -42,7 +42,7 @@ int KeepLeaseUntilExit(const SupervisedCommand& command, client::LeaseKeeper* le
         *streams.err << "cairn lock: the lock was lost; stopping the command\n" << std::flush;
       }
     }
-    if (!lost && code == SupervisedCommand::kCannotRun) {
+    if (!lost && code == process::SupervisedCommand::kCannotRun) {
       *streams.err << "cairn lock: exit code 127: there is no such command, or it can't be run\n";
     }
     if (code) {
@@ -53,16 +53,17 @@ int KeepLeaseUntilExit(const SupervisedCommand& command, client::LeaseKeeper* le
 }
 
 int RunLock(const LockArgs& lock, client::Client* client, const Streams& streams, bool json) {
-  CatchInterrupts();
+  process::CatchInterrupts();
   client::LeaseKeeper lease(lock.seconds, client);
-  const Result<Revision> token =
-      client::AwaitLock(lock.name, "waits", &lease, client, [] { return TakeInterrupt() == 0; });
-  Status status = token.ok() && (token.value() == 0 || TakeInterrupt() != 0)
+  const Result<Revision> token = client::AwaitLock(lock.name, "waits", &lease, client,
+                                                   [] { return process::TakeInterrupt() == 0; });
+  Status status = token.ok() && (token.value() == 0 || process::TakeInterrupt() != 0)
                       ? Status::Other("interrupted while waiting for the lock")
                       : token.status();
   if (status.ok()) {
     ::setenv("CAIRN_LOCK_REVISION", std::to_string(token.value()).c_str(), 1);
-    const auto child = SupervisedCommand::Start(lock.command, lease.LostAt(), lease.GracePeriod());
+    const auto child =
+        process::SupervisedCommand::Start(lock.command, lease.LostAt(), lease.GracePeriod());
     status = child.status();
     if (child.ok()) {
       if (!child.value().adopts_orphans()) {
@@ -116,11 +117,11 @@ void PrintLeader(const Streams& streams, bool json, const std::optional<std::str
 /// Prints a line when elected, and leads until interrupted. Returns 4 if the leadership is lost.
 int RunCandidate(const ElectArgs& election, client::Client* client, const Streams& streams,
                  bool json) {
-  CatchInterrupts();
+  process::CatchInterrupts();
   client::LeaseKeeper lease(election.seconds, client);
   bool interrupted = false;
   const auto should_continue = [&interrupted] {
-    return !(interrupted = interrupted || TakeInterrupt() != 0);
+    return !(interrupted = interrupted || process::TakeInterrupt() != 0);
   };
   const Result<Revision> token =
       client::AwaitLock(election.name, election.value, &lease, client, should_continue);

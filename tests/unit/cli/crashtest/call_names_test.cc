@@ -1,8 +1,8 @@
-#include "cli/crashtest/call_names.h"
+#include "crashtest/call_names.h"
 
 #include <gtest/gtest.h>
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 TEST(CallNamesTest, LeaseIdsAndUuidsAreMaskedButShortNumbersStay) {
@@ -34,4 +34,4 @@ TEST(CallNamesTest, TheEndsOfAPatternDoNotOverlap) {
 }
 
 }  // namespace
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

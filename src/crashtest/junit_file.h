@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/crashtest/crash_report.h"
+#include "crashtest/crash_report.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 struct JUnitSuite {
   std::string name;  ///< Distinguishes the reports of different commands.
@@ -22,4 +22,4 @@ struct JUnitSuite {
 Status WriteJUnitFile(const std::string& path, const JUnitSuite& suite,
                       const std::vector<PointReport>& reports, bool is_final);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

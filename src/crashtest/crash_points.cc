@@ -1,4 +1,4 @@
-#include "cli/crashtest/crash_points.h"
+#include "crashtest/crash_points.h"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 #include "base/text/number.h"
 #include "base/text/text.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr std::size_t kMaxPointsPerFault = 100;
@@ -71,7 +71,7 @@ std::vector<Candidate> ListCandidates(const CrashRun& run, const std::set<Fault>
       if (FaultAppliesTo(fault, call)) {
         // Only the first keep-alive of each lease has a number, and each of them is a point.
         const bool is_early =
-            ++counts[{fault, group}] <= kFirstPointsPerName || call.kind() == crashtest::KEEP_ALIVE;
+            ++counts[{fault, group}] <= kFirstPointsPerName || call.kind() == KEEP_ALIVE;
         candidates.push_back({{fault, call.kind(), call.number(), name, occurrence, call.mark(),
                                baseline, call.process()},
                               group,
@@ -104,10 +104,6 @@ void MarkLastCalls(const CrashRun& second, const Baseline& baseline, bool all_ca
 }  // namespace
 
 const std::vector<FaultSpec>& AllFaultSpecs() {
-  using crashtest::KEEP_ALIVE;
-  using crashtest::READ;
-  using crashtest::WATCH;
-  using crashtest::WRITE;
   // clang-format off
   static const std::vector<FaultSpec> kSpecs = {
       {Fault::kBefore, "before", {WRITE}, false, "request lost", "write",
@@ -174,7 +170,7 @@ bool FaultAppliesTo(Fault fault, const CallRecord& call) {
   return std::ranges::count(GetFaultSpec(fault).kinds, call.kind()) > 0 &&
          (!needs_watch || call.has_watch()) && (fault != Fault::kLease || call.leases() != 0) &&
          (fault != Fault::kStale || call.stale_revision() != 0) &&
-         (fault < Fault::kLate || call.port() >= crashtest::ETCD_PORT);
+         (fault < Fault::kLate || call.port() >= ETCD_PORT);
 }
 
 bool CrashPoint::Matches(const CallRecord& call) const {
@@ -238,7 +234,7 @@ CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
   baseline->names = CallNames(MaskedCallNames(first), MaskedCallNames(second));
   baseline->ended_leases = std::max(first.ended_leases(), second.ended_leases());
   baseline->has_failed_write = std::ranges::any_of(first.calls(), [](const CallRecord& call) {
-    return call.kind() == crashtest::WRITE && call.has_failed();
+    return call.kind() == WRITE && call.has_failed();
   });
   std::vector<Candidate> candidates = ListCandidates(first, faults, baseline);
   const std::size_t all_points = candidates.size();
@@ -272,4 +268,4 @@ CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
   return plan;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -1,4 +1,4 @@
-#include "cli/locks/supervised_command.h"
+#include "process/supervised_command.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -18,9 +18,9 @@
 #include <sstream>
 
 #include "base/system/clock.h"
-#include "cli/locks/interrupt.h"
+#include "process/interrupt.h"
 
-namespace cairn::cli {
+namespace cairn::process {
 namespace {
 
 /// How often the supervisor checks the deadline and its parent.
@@ -237,4 +237,4 @@ std::optional<int> SupervisedCommand::TakeExitCode() const {
   return ExitCodeOf(status);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::process

@@ -1,4 +1,4 @@
-#include "cli/crashtest/point_runner.h"
+#include "crashtest/point_runner.h"
 
 #include <fmt/format.h>
 #include <sys/prctl.h>
@@ -14,11 +14,11 @@
 #include <set>
 
 #include "base/system/progress.h"
-#include "cli/crashtest/crash_report.h"
-#include "cli/locks/interrupt.h"
+#include "crashtest/crash_report.h"
+#include "process/interrupt.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr int kMaxPointAttempts = 3;
@@ -73,8 +73,8 @@ CrashRun RunToPoint(const RunOptions& options, CrashPoint point, bool is_variant
           !options.services.empty() && std::ranges::any_of(run.calls(), [&point](const auto& call) {
             return point.Matches(call);
           });
-      if (point.kind != crashtest::WRITE || point.baseline->has_failed_write ||
-          sequences.size() > 1 || may_be_timer) {
+      if (point.kind != WRITE || point.baseline->has_failed_write || sequences.size() > 1 ||
+          may_be_timer) {
         run.set_skipped("the application makes this call only in some runs");
       }
       return run;
@@ -148,7 +148,7 @@ Status PointRunner::TestPoints(const RunOptions& options, const std::vector<Cras
       return ::waitpid(worker.second, nullptr, WNOHANG) != 0;
     });
     const bool was_ok = status.ok();
-    if (const int signal = TakeInterrupt(); signal != 0) {
+    if (const int signal = process::TakeInterrupt(); signal != 0) {
       interrupt_signal_ = signal;
       status = Status::Other("interrupted");
     }
@@ -181,4 +181,4 @@ Status PointRunner::TestPoints(const RunOptions& options, const std::vector<Cras
   return status;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -1,4 +1,4 @@
-#include "cli/crashtest/application.h"
+#include "crashtest/application.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -6,10 +6,10 @@
 
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
-#include "cli/locks/interrupt.h"
 #include "dev/background.h"
+#include "process/interrupt.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 /// Longer than any run.
@@ -24,12 +24,12 @@ std::string ServiceOutputFile(std::size_t index) {
 
 Status Application::Spawn(const std::string& name, const std::vector<std::string>& argv,
                           const std::string& output, Micros deadline, Micros grace,
-                          std::optional<SupervisedCommand>* process) {
+                          std::optional<process::SupervisedCommand>* process) {
   const storage::FileDescriptor file = dev::OpenLogForAppend(folder_ + output);
   if (!file.valid()) {
     return storage::SystemError("create", folder_ + output, errno);
   }
-  const auto started = SupervisedCommand::Start(argv, deadline, grace, file.get());
+  const auto started = process::SupervisedCommand::Start(argv, deadline, grace, file.get());
   CAIRN_RETURN_IF_ERROR(started.status());
   *process = started.value();
   process_names_[started->supervisor()] = name;
@@ -99,7 +99,7 @@ bool Application::has_running_service() const {
                              [](const Service& each) { return each.process.has_value(); });
 }
 
-std::optional<int> Application::Reap(std::optional<SupervisedCommand>* process) {
+std::optional<int> Application::Reap(std::optional<process::SupervisedCommand>* process) {
   std::optional<int> code;
   if (*process) {
     code = (*process)->TakeExitCode();
@@ -113,7 +113,7 @@ std::optional<int> Application::Reap(std::optional<SupervisedCommand>* process) 
 }
 
 Status Application::Poll() {
-  is_interrupted_ = TakeInterrupt() != 0 || is_interrupted_;
+  is_interrupted_ = process::TakeInterrupt() != 0 || is_interrupted_;
   const Micros now = system::MonotonicNow();
   exit_time_ = foreground_ ? now : exit_time_;
   exit_code_ = Reap(&foreground_).value_or(exit_code_);
@@ -132,4 +132,4 @@ Status Application::Poll() {
   return is_interrupted_ ? Status::Other("interrupted") : Status::Ok();
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

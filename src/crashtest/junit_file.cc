@@ -1,4 +1,4 @@
-#include "cli/crashtest/junit_file.h"
+#include "crashtest/junit_file.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 #include "base/text/text.h"
 #include "offline/output_file.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr std::string_view kJUnitStart = R"(<?xml version="1.0" encoding="UTF-8"?>
@@ -100,4 +100,4 @@ Status WriteJUnitFile(const std::string& path, const JUnitSuite& suite,
                                         : std::move(file).value().Publish(JUnitXml(suite, reports));
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "base/common/types.h"
-#include "cli/crashtest/application.h"
-#include "cli/crashtest/test_cluster.h"
+#include "crashtest/application.h"
+#include "crashtest/test_cluster.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// Longer than the 5 s after which etcdctl and cairn give up.
 inline constexpr Micros kDefaultOutageDuration = 6 * kSecond;
@@ -99,4 +99,4 @@ class RunDriver {
 /// until the fault is over. Does nothing outside a crash test.
 [[nodiscard]] Status SendMark(bool is_begin);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/crashtest/crash_run.h"
+#include "crashtest/crash_run.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 class PointRunner {
  public:
@@ -17,7 +17,7 @@ class PointRunner {
   using RunCallback = std::function<Status(const CrashPoint&, CrashRun, const std::string& folder)>;
 
   /// Creates each run's folder in `root`, and runs up to `jobs` points at once.
-  /// Requires: CatchInterrupts has been called, and the process has a single thread.
+  /// Requires: process::CatchInterrupts has been called, and the process has a single thread.
   PointRunner(std::string root, std::size_t jobs) : root_(std::move(root)), jobs_(jobs) {}
 
   /// Calls `callback` in the order of the points. Leaves no process behind, and deletes the folders
@@ -38,4 +38,4 @@ class PointRunner {
   int interrupt_signal_ = 0;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

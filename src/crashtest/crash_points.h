@@ -9,14 +9,12 @@
 #include <vector>
 
 #include "base/common/status.h"
-#include "cli/crashtest/call_names.h"
+#include "crashtest/call_names.h"
 #include "proto/crashtest/crashtest.pb.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
-using crashtest::CallKind;
-using crashtest::CallRecord;
-using CrashRun = crashtest::Run;
+using CrashRun = Run;
 
 enum class Fault : std::uint8_t {
   kBefore,     ///< The node crashes before it commits a write.
@@ -65,7 +63,7 @@ struct Baseline {
 
 struct CrashPoint {
   Fault fault = Fault::kBefore;
-  CallKind kind = crashtest::WRITE;
+  CallKind kind = WRITE;
   std::uint32_t number = 0;  ///< The call's number in the first run; 0 means no fault.
   /// Threads and timers reorder calls between runs, so the point is the call with this name and
   /// `occurrence`, or the next such call to which the fault applies. If empty, all calls of `kind`
@@ -110,4 +108,4 @@ struct CrashPlan {
 [[nodiscard]] CrashPlan PlanCrashPoints(const CrashRun& first, const CrashRun& second,
                                         const std::set<Fault>& faults, bool all_calls);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -4,17 +4,17 @@
 
 #include <string>
 
-#include "cli/crashtest/application.h"
-#include "cli/crashtest/crash_points.h"
-#include "cli/crashtest/run_driver.h"
+#include "crashtest/application.h"
+#include "crashtest/crash_points.h"
+#include "crashtest/run_driver.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// Recreates `folder`, and leaves the cluster's data and all output there, but no process running.
 /// `is_variant` selects the fault's second form: `after` cuts the connections and leaves the node
 /// running, `kill` keeps the leases, and `lease` revokes them at once. Sets environment variables.
-/// Requires: CatchInterrupts has been called, and the process has a single thread.
+/// Requires: process::CatchInterrupts has been called, and the process has a single thread.
 [[nodiscard]] CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point,
                                     bool is_variant, const std::string& folder);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -10,9 +10,9 @@
 #include <unordered_set>
 
 #include "api/lease.h"
-#include "cli/crashtest/crash_points.h"
+#include "crashtest/crash_points.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 class CallLog {
  public:
@@ -45,11 +45,11 @@ class CallLog {
   const bool has_prefix_;
   std::uint32_t mark_ = 0;
   std::uint64_t last_id_ = 0;
-  std::array<std::uint32_t, crashtest::CallKind_ARRAYSIZE> counts_{};
+  std::array<std::uint32_t, CallKind_ARRAYSIZE> counts_{};
   std::map<std::uint64_t, int> indexes_;  // From a record's id to its index in the run.
   std::unordered_set<std::uint64_t> seen_requests_;
   std::set<api::LeaseId> attached_leases_;  // Leases that have had a key under the prefix.
   std::set<api::LeaseId> renewed_leases_;   // Leases renewed since the last mark.
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -1,4 +1,4 @@
-#include "cli/locks/interrupt.h"
+#include "process/interrupt.h"
 
 #include <unistd.h>
 
@@ -6,7 +6,7 @@
 #include <csignal>
 #include <cstring>
 
-namespace cairn::cli {
+namespace cairn::process {
 namespace {
 
 volatile std::sig_atomic_t pending_interrupt = 0;
@@ -56,4 +56,4 @@ int TakeInterrupt() {
 
 bool InterruptWasCtrlC() { return interrupt_from_terminal != 0; }
 
-}  // namespace cairn::cli
+}  // namespace cairn::process

@@ -10,9 +10,9 @@
 
 #include "base/common/status.h"
 #include "base/common/types.h"
-#include "cli/locks/supervised_command.h"
+#include "process/supervised_command.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// The exit code that is reported for a process that timed out.
 inline constexpr int kTimedOutExitCode = -1;
@@ -22,7 +22,7 @@ inline constexpr char kCommandOutputFile[] = "/output.log";
 inline constexpr char kCheckOutputFile[] = "/check.log";
 [[nodiscard]] std::string ServiceOutputFile(std::size_t index);
 
-/// Requires: CatchInterrupts has been called.
+/// Requires: process::CatchInterrupts has been called.
 class Application {
  public:
   explicit Application(std::string folder) : folder_(std::move(folder)) {}
@@ -64,17 +64,17 @@ class Application {
     std::string command;
     Micros grace = 0;
     Micros starts_at = 0;
-    std::optional<SupervisedCommand> process = std::nullopt;
+    std::optional<process::SupervisedCommand> process = std::nullopt;
   };
 
   Status Spawn(const std::string& name, const std::vector<std::string>& argv,
                const std::string& output, Micros deadline, Micros grace,
-               std::optional<SupervisedCommand>* process);
+               std::optional<process::SupervisedCommand>* process);
   /// If the process has exited, resets `process` and returns the exit code.
-  std::optional<int> Reap(std::optional<SupervisedCommand>* process);
+  std::optional<int> Reap(std::optional<process::SupervisedCommand>* process);
 
   const std::string folder_;
-  std::optional<SupervisedCommand> foreground_;
+  std::optional<process::SupervisedCommand> foreground_;
   Micros deadline_ = 0;
   Micros suspended_at_ = 0;
   int exit_code_ = 0;
@@ -87,4 +87,4 @@ class Application {
   bool is_interrupted_ = false;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

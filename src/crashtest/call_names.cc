@@ -1,11 +1,11 @@
-#include "cli/crashtest/call_names.h"
+#include "crashtest/call_names.h"
 
 #include <algorithm>
 #include <cctype>
 #include <functional>
 #include <iterator>
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr std::string_view kAnyText = "**";
@@ -106,4 +106,4 @@ std::string CallNames::StableName(std::string_view name) const {
   return pattern == patterns_.end() || in_both_runs_.contains(masked) ? masked : *pattern;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

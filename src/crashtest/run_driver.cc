@@ -1,4 +1,4 @@
-#include "cli/crashtest/run_driver.h"
+#include "crashtest/run_driver.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -13,7 +13,7 @@
 #include "base/text/text.h"
 #include "dev/background.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 /// The node holds each call that may be the point until the next poll, so busy polls must be fast.
@@ -181,4 +181,4 @@ Status SendMark(bool is_begin) {
   return Status::Ok();
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

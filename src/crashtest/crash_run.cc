@@ -1,4 +1,4 @@
-#include "cli/crashtest/crash_run.h"
+#include "crashtest/crash_run.h"
 
 #include <fmt/format.h>
 
@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/system/clock.h"
-#include "cli/crashtest/fault_injection.h"
-#include "cli/crashtest/run_driver.h"
+#include "crashtest/fault_injection.h"
+#include "crashtest/run_driver.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr Micros kCheckRetryInterval = kSecond / 4;
@@ -113,7 +113,7 @@ class FaultRun {
   [[nodiscard]] bool IsRenewed(api::LeaseId lease, int begin, int end) const {
     return std::any_of(run_.calls().begin() + begin, run_.calls().begin() + end,
                        [lease](const CallRecord& call) {
-                         return call.kind() == crashtest::KEEP_ALIVE && call.lease() == lease;
+                         return call.kind() == KEEP_ALIVE && call.lease() == lease;
                        });
   }
 
@@ -159,8 +159,7 @@ class FaultRun {
     driver_.Wait(options_.timeout + kSecond, [&] {
       for (; next < run_.calls_size(); ++next) {
         const CallRecord& call = run_.calls(next);
-        if (next < healed_index && call.kind() == crashtest::KEEP_ALIVE &&
-            live.contains(call.lease())) {
+        if (next < healed_index && call.kind() == KEEP_ALIVE && live.contains(call.lease())) {
           unrenewed.insert(call.lease());
         } else {
           unrenewed.erase(call.lease());  // Renewed, revoked or expired.
@@ -259,7 +258,7 @@ class FaultRun {
   const std::string folder_;
   RunDriver driver_;
   CrashRun& run_ = driver_.run;
-  crashtest::Interception& plan_ = driver_.cluster.plan;
+  Interception& plan_ = driver_.cluster.plan;
   std::uint32_t occurrences_ = 0;
 };
 
@@ -273,4 +272,4 @@ CrashRun RunWithFault(const RunOptions& options, const CrashPoint& point, bool i
   return run;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -4,18 +4,18 @@
 #include <set>
 #include <string>
 
-#include "cli/crashtest/point_runner.h"
+#include "crashtest/point_runner.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
-struct Baseline {
+struct PlannedTest {
   CrashRun run;
   CrashPlan plan;
 };
 
 /// Returns kUsage, with the application's output, if the test could prove nothing.
-[[nodiscard]] Result<Baseline> RecordBaseline(PointRunner* runner, const RunOptions& options,
-                                              const std::set<Fault>& faults, bool all_calls);
+[[nodiscard]] Result<PlannedTest> RecordBaseline(PointRunner* runner, const RunOptions& options,
+                                                 const std::set<Fault>& faults, bool all_calls);
 
 /// Returns an error if the whole test must stop after this run, with or without a fault.
 [[nodiscard]] Status CheckRun(const RunOptions& options, const CrashRun& run,
@@ -23,4 +23,4 @@ struct Baseline {
 void RemoveRunFolder(const std::string& folder);
 [[nodiscard]] std::size_t CountCalls(const CrashRun& run, CallKind kind);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

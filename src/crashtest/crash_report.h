@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/text/json.h"
-#include "cli/crashtest/crash_run.h"
+#include "crashtest/crash_run.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 enum class Verdict : std::uint8_t { kPassed, kSkipped, kFailed, kTimedOut, kNotReached };
 
@@ -45,4 +45,4 @@ struct PointReport {
 /// Joins the arguments, quoted for any POSIX shell.
 [[nodiscard]] std::string FormatShellCommand(const std::vector<std::string>& command);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

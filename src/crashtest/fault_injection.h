@@ -3,9 +3,9 @@
 
 #include <set>
 
-#include "cli/crashtest/run_driver.h"
+#include "crashtest/run_driver.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// The test waits for a lease with at most this TTL to expire, and revokes a longer one.
 inline constexpr std::uint32_t kMaxAwaitedTtlSeconds = 15;
@@ -14,4 +14,4 @@ inline constexpr std::uint32_t kMaxAwaitedTtlSeconds = 15;
 /// Requires: the node holds the call at index `driver->run.point()` as the plan's target.
 void InjectFault(Fault fault, const std::set<api::LeaseId>& setup_leases, RunDriver* driver);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -1,4 +1,4 @@
-#include "cli/crashtest/call_log.h"
+#include "crashtest/call_log.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/system/clock.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 const CallRecord* CallLog::Add(CallRecord record) {
   if (record.id() <= last_id_) {
@@ -23,10 +23,10 @@ const CallRecord* CallLog::Add(CallRecord record) {
   if (!is_recording || (record.request() != 0 && !seen_requests_.insert(record.request()).second)) {
     return nullptr;
   }
-  if (record.kind() == crashtest::LEASE_END) {
+  if (record.kind() == LEASE_END) {
     run_->set_ended_leases(run_->ended_leases() + 1);
     record.set_outcome(fmt::format("lease {:x} ends, and its keys are deleted", record.lease()));
-  } else if (record.kind() == crashtest::KEEP_ALIVE) {
+  } else if (record.kind() == KEEP_ALIVE) {
     exempt_leases.erase(record.lease());
   } else {
     record.set_leases(record.leases() -
@@ -45,7 +45,7 @@ const CallRecord* CallLog::Add(CallRecord record) {
 }
 
 bool CallLog::MayBePoint(const CallRecord& call) {
-  if (call.kind() != crashtest::KEEP_ALIVE) {
+  if (call.kind() != KEEP_ALIVE) {
     return !CallKindName(call.kind()).empty() && !call.is_outside_prefix();
   }
   return (!has_prefix_ || attached_leases_.contains(call.lease())) &&
@@ -68,4 +68,4 @@ void CallLog::OnNodeRestart() {
   indexes_.clear();
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

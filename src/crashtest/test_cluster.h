@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "cli/crashtest/call_log.h"
 #include "client/client.h"
+#include "crashtest/call_log.h"
 #include "dev/dev_nodes.h"
 #include "dev/reserved_ports.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 class TestCluster {
  public:
@@ -43,7 +43,7 @@ class TestCluster {
   /// Returns a bit mask of the ports that had an open watch at the last poll.
   [[nodiscard]] std::uint32_t watch_ports() const { return watch_ports_; }
 
-  crashtest::Interception plan;  ///< Which calls the node must intercept, and how.
+  Interception plan;  ///< Which calls the node must intercept, and how.
 
  private:
   Status StartNode();
@@ -59,4 +59,4 @@ class TestCluster {
   std::uint32_t watch_ports_ = 0;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

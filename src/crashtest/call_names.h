@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// Replaces each run of eight or more hex digits and dashes, such as a lease id or a UUID, by `*`.
 [[nodiscard]] std::string MaskLongNumbers(std::string_view name);
@@ -29,4 +29,4 @@ class CallNames {
   std::vector<std::string> patterns_;  // Longest first.
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

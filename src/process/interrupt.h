@@ -2,7 +2,7 @@
 // Lets a command shut down cleanly on an interrupt: SIGINT (Ctrl-C), SIGTERM or SIGHUP. Signals
 // that the process ignores stay ignored, as nohup expects.
 
-namespace cairn::cli {
+namespace cairn::process {
 
 /// Makes interrupts only record their signal, for TakeInterrupt.
 void CatchInterrupts();
@@ -14,4 +14,4 @@ void PrintOnInterrupt(const char* message);
 /// Returns true if the last signal was Ctrl-C on the terminal, which the whole process group gets.
 [[nodiscard]] bool InterruptWasCtrlC();
 
-}  // namespace cairn::cli
+}  // namespace cairn::process

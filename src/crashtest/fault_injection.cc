@@ -1,4 +1,4 @@
-#include "cli/crashtest/fault_injection.h"
+#include "crashtest/fault_injection.h"
 
 #include <fmt/format.h>
 
@@ -7,10 +7,9 @@
 
 #include "base/system/clock.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
-using crashtest::Interception;
 using LeaseList = std::vector<api::LeaseState>;
 
 constexpr Micros kOutcomeTimeout = 60 * kSecond;
@@ -112,7 +111,7 @@ class FaultInjection {
     int seen = static_cast<int>(run_.point());
     driver_.WaitForApplication(longest + 5 * kSecond, [&] {
       for (; seen < run_.calls_size(); ++seen) {
-        if (const CallRecord& end = run_.calls(seen); end.kind() == crashtest::LEASE_END) {
+        if (const CallRecord& end = run_.calls(seen); end.kind() == LEASE_END) {
           std::erase_if(*leases, [&end](const auto& lease) { return lease.id == end.lease(); });
         }
       }
@@ -165,7 +164,7 @@ class FaultInjection {
   }
 
   void ExpireLeases() {
-    const bool is_keep_alive = call_.kind() == crashtest::KEEP_ALIVE;
+    const bool is_keep_alive = call_.kind() == KEEP_ALIVE;
     LeaseList leases = driver_.ListLeases();
     std::erase_if(leases, [&](const api::LeaseState& lease) {
       return is_keep_alive ? lease.id != call_.lease()
@@ -212,7 +211,7 @@ class FaultInjection {
     Release(Interception::SERVE);
     driver_.WaitForApplication(options_.settle / 2);
     const bool has_etcd_watch = HasCallFrom(0, [](const CallRecord& call) {
-      return call.kind() == crashtest::WATCH && call.port() != crashtest::NATIVE_PORT;
+      return call.kind() == WATCH && call.port() != NATIVE_PORT;
     });
     driver_.Try([&] { return compacts ? driver_.cluster.Compact(has_etcd_watch) : Status::Ok(); });
     AddNote("watches can start again");
@@ -222,12 +221,9 @@ class FaultInjection {
   /// one endpoint stays available.
   std::uint32_t ChooseLostEndpoints(const char* state) {
     const std::uint32_t own = 1U << call_.port();
-    const std::uint32_t watched =
-        driver_.cluster.watch_ports() & ~own & (kAllPorts << crashtest::ETCD_PORT);
+    const std::uint32_t watched = driver_.cluster.watch_ports() & ~own & (kAllPorts << ETCD_PORT);
     const std::uint32_t other = std::bit_floor(watched);
-    const auto number = [](std::uint32_t bit) {
-      return std::countr_zero(bit) - crashtest::ETCD_PORT + 1;
-    };
+    const auto number = [](std::uint32_t bit) { return std::countr_zero(bit) - ETCD_PORT + 1; };
     AddNote(other == 0 ? fmt::format("endpoint @{} is {}, and the others work", number(own), state)
                        : fmt::format("endpoints @{} and @{} are {}, and the third works",
                                      number(own), number(other), state));
@@ -236,7 +232,7 @@ class FaultInjection {
 
   void LoseNode(bool freezes) {
     // Only etcd's API has several endpoints, so clients of the other ports can't fail over.
-    run_.set_is_failover(options_.endpoints > 1 && call_.port() >= crashtest::ETCD_PORT);
+    run_.set_is_failover(options_.endpoints > 1 && call_.port() >= ETCD_PORT);
     if (freezes) {
       plan_.set_frozen_ports(ChooseLostEndpoints("frozen"));
     } else {
@@ -258,7 +254,7 @@ class FaultInjection {
   /// Keep-alives go on, as at an etcd whose disk is slow.
   void Stall() {
     AddNote("the node answers no read or write");
-    plan_.set_held_kinds(1U << crashtest::READ | 1U << crashtest::WRITE);
+    plan_.set_held_kinds(1U << READ | 1U << WRITE);
     plan_.set_released(call_.id());
     driver_.WaitForApplication(options_.StallDuration());
     AddNote("the node answers again");
@@ -284,7 +280,7 @@ class FaultInjection {
 
   void DelayWrite(bool is_overtaken) {
     plan_.set_times_out(true);
-    plan_.set_held_kinds(is_overtaken ? 0 : 1U << crashtest::WRITE);
+    plan_.set_held_kinds(is_overtaken ? 0 : 1U << WRITE);
     int next = run_.calls_size();
     driver_.Wait(kOutcomeTimeout, [&] {
       if (!call_.has_timed_out()) {
@@ -295,7 +291,7 @@ class FaultInjection {
     });
     const auto has_next_write = [&] {
       return !is_overtaken && HasCallFrom(next, [](const CallRecord& call) {
-        return call.kind() == crashtest::WRITE && call.number() != 0;
+        return call.kind() == WRITE && call.number() != 0;
       });
     };
     driver_.WaitForApplication(options_.settle, has_next_write);
@@ -317,4 +313,4 @@ void InjectFault(Fault fault, const std::set<api::LeaseId>& setup_leases, RunDri
   FaultInjection(setup_leases, driver).Inject(fault);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

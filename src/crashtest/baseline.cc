@@ -1,4 +1,4 @@
-#include "cli/crashtest/baseline.h"
+#include "crashtest/baseline.h"
 
 #include <fmt/format.h>
 
@@ -10,10 +10,10 @@
 
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
-#include "cli/crashtest/crash_report.h"
-#include "cli/locks/supervised_command.h"
+#include "crashtest/crash_report.h"
+#include "process/supervised_command.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr std::uint32_t kMaxCountedWrites = 1'000'000;
@@ -49,7 +49,7 @@ class BaselineRecorder {
                    bool all_calls)
       : runner_(runner), options_(options), faults_(faults), all_calls_(all_calls) {}
 
-  Result<Baseline> Record() {
+  Result<PlannedTest> Record() {
     const auto callback = [this](const CrashPoint& /*point*/, CrashRun run,
                                  const std::string& folder) {
       CAIRN_RETURN_IF_ERROR(CheckRun(options_, run, folder));
@@ -59,7 +59,7 @@ class BaselineRecorder {
     CAIRN_RETURN_IF_ERROR(runner_->TestPoints(options_, {CrashPoint{}}, callback));
     CAIRN_RETURN_IF_ERROR(runner_->TestPoints(options_, {CrashPoint{}}, callback));
     CAIRN_RETURN_IF_ERROR(options_.services.empty() ? Status::Ok() : CheckServicesAreTested());
-    return Baseline{*std::move(first_run_), std::move(plan_)};
+    return PlannedTest{*std::move(first_run_), std::move(plan_)};
   }
 
  private:
@@ -94,7 +94,7 @@ class BaselineRecorder {
 
   /// Returns why this run without a fault can't serve as a baseline, or "" if it can.
   [[nodiscard]] std::string FindBaselineProblem(const CrashRun& run) const {
-    if (CountCalls(run, crashtest::WRITE) >= kMaxCountedWrites) {
+    if (CountCalls(run, WRITE) >= kMaxCountedWrites) {
       return "makes " + text::CountText(kMaxCountedWrites) +
              " writes or more; test a smaller workload";
     }
@@ -160,8 +160,8 @@ class BaselineRecorder {
 
 }  // namespace
 
-Result<Baseline> RecordBaseline(PointRunner* runner, const RunOptions& options,
-                                const std::set<Fault>& faults, bool all_calls) {
+Result<PlannedTest> RecordBaseline(PointRunner* runner, const RunOptions& options,
+                                   const std::set<Fault>& faults, bool all_calls) {
   return BaselineRecorder(runner, options, faults, all_calls).Record();
 }
 
@@ -180,7 +180,7 @@ Status CheckRun(const RunOptions& options, const CrashRun& run, const std::strin
     return UsageErrorWithOutput("--setup " + DescribeFailure(options, run.setup_exit_code(), ""),
                                 folder, kSetupOutputFile);
   }
-  if (run.exit_code() == SupervisedCommand::kCannotRun &&
+  if (run.exit_code() == process::SupervisedCommand::kCannotRun &&
       FormatOutputTail(folder + kCommandOutputFile).empty()) {
     RemoveRunFolder(folder);
     return Status::Usage("can't run " + text::Quote(options.command.front(), PATH_MAX) +
@@ -199,4 +199,4 @@ std::size_t CountCalls(const CrashRun& run, CallKind kind) {
   return static_cast<std::size_t>(std::ranges::count(run.calls(), kind, &CallRecord::kind));
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

@@ -9,7 +9,7 @@
 
 #include "base/common/status.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 
 /// The hidden option of `cairn crashtest` that runs the forwarder.
 inline constexpr char kForwardOption[] = "--forward-to";
@@ -23,4 +23,4 @@ Status ExportEtcdForwarder(const std::string& folder, std::uint16_t etcd_port);
 Status RunEtcdForwarder(std::uint16_t etcd_port, const std::vector<std::string>& flags,
                         std::ostream* out);
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

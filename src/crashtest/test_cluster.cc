@@ -1,4 +1,4 @@
-#include "cli/crashtest/test_cluster.h"
+#include "crashtest/test_cluster.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,16 +11,16 @@
 #include "api/transaction_format.h"
 #include "base/common/return_if_error.h"
 #include "base/system/clock.h"
-#include "cli/crashtest/etcd_forwarder.h"
 #include "client/admin.h"
 #include "client/link/cluster_pin.h"
 #include "config/find_cluster_file.h"
 #include "config/running_dev.h"
+#include "crashtest/etcd_forwarder.h"
 #include "dev/background.h"
 #include "dev/dev_file.h"
 #include "health/wait_conditions.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr NodeId kTestNode = 1;
@@ -141,7 +141,7 @@ Status TestCluster::Poll() {
     client_->SetTimeout(kSecond);
     const auto reply = client::Expect<api::FaultDone>(client_->Ask(kTestNode, call, true));
     client_->SetTimeout(kTestNodeTimeout);
-    crashtest::InterceptedCalls calls;
+    InterceptedCalls calls;
     if (reply.ok() && calls.ParseFromString(reply->calls)) {
       plan.set_received(plan.received() + static_cast<std::uint64_t>(calls.records_size()));
       watch_ports_ = calls.watch_ports();
@@ -226,7 +226,7 @@ Status TestCluster::Compact(bool has_etcd_watch) {
 }
 
 Status TestCluster::ApplyLate(const CallRecord& call) {
-  const crashtest::Write& write = call.dropped();
+  const Write& write = call.dropped();
   const client::OperationResult result =
       client_->Do({static_cast<Op>(write.op()), write.key(), write.value()});
   log_->AddNote(fmt::format(
@@ -236,4 +236,4 @@ Status TestCluster::ApplyLate(const CallRecord& call) {
   return is_decided ? Status::Ok() : ActionStatus(result);
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

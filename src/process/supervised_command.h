@@ -13,7 +13,7 @@
 #include "base/common/status.h"
 #include "base/common/types.h"
 
-namespace cairn::cli {
+namespace cairn::process {
 
 class SupervisedCommand {
  public:
@@ -58,4 +58,4 @@ class SupervisedCommand {
   bool adopts_orphans_ = false;
 };
 
-}  // namespace cairn::cli
+}  // namespace cairn::process

@@ -1,4 +1,4 @@
-#include "cli/crashtest/etcd_forwarder.h"
+#include "crashtest/etcd_forwarder.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -17,12 +17,12 @@
 #include "base/common/return_if_error.h"
 #include "base/system/file.h"
 #include "base/text/number.h"
-#include "cli/crashtest/application.h"
+#include "crashtest/application.h"
 #include "net/wire/tcp.h"
 #include "offline/new_cluster_text.h"
 #include "storage/files/files.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 using SharedSocket = std::shared_ptr<storage::FileDescriptor>;
@@ -103,4 +103,4 @@ Status RunEtcdForwarder(std::uint16_t etcd_port, const std::vector<std::string>&
   }
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest

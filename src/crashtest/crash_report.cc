@@ -1,4 +1,4 @@
-#include "cli/crashtest/crash_report.h"
+#include "crashtest/crash_report.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "base/text/text.h"
 #include "offline/new_cluster_text.h"
 
-namespace cairn::cli {
+namespace cairn::crashtest {
 namespace {
 
 constexpr std::size_t kMaxOutputLines = 12;
@@ -41,11 +41,11 @@ struct CallRow {
 double CallSeconds(Micros time) { return static_cast<double>(time) / kSecond; }
 
 bool IsRelevantCall(const CallRecord& call, TableDetail detail) {
-  if (call.kind() == crashtest::NOTE && !call.name().empty() && !call.has_failed() &&
+  if (call.kind() == NOTE && !call.name().empty() && !call.has_failed() &&
       detail == TableDetail::kCalls) {
     return false;
   }
-  if (call.kind() == crashtest::KEEP_ALIVE) {
+  if (call.kind() == KEEP_ALIVE) {
     return call.has_failed() || call.outcome().empty() || call.took() >= kSlowReplyThreshold;
   }
   return !call.is_outside_prefix() || call.lease() != 0;
@@ -93,11 +93,9 @@ std::string FormatCallRow(const CallRow& row, Micros start_time, int endpoints, 
   } else {
     line += call.process().empty() ? "" : fmt::format("{:9} ", call.process());
     if (endpoints > 1) {
-      line += call.port() < crashtest::ETCD_PORT
-                  ? "   "
-                  : fmt::format("@{} ", call.port() - crashtest::ETCD_PORT + 1);
+      line += call.port() < ETCD_PORT ? "   " : fmt::format("@{} ", call.port() - ETCD_PORT + 1);
     }
-    const std::string number = call.number() == 0 || call.kind() == crashtest::KEEP_ALIVE
+    const std::string number = call.number() == 0 || call.kind() == KEEP_ALIVE
                                    ? ""
                                    : fmt::format("{} {}", CallKindName(call.kind()), call.number());
     line += fmt::format("{:9} {:{}}  {}", number, call.name() + call.detail(), width,
@@ -359,8 +357,7 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
           ? fmt::format("{} {}, fault {}", CallKindName(point.kind), point.number, spec.name)
           : fmt::format(
                 "{} {}{}: {}", CallKindName(call->kind()), call->number(),
-                WithProcess(call->kind() == crashtest::KEEP_ALIVE ? "" : ", " + call->name(),
-                            call->process()),
+                WithProcess(call->kind() == KEEP_ALIVE ? "" : ", " + call->name(), call->process()),
                 run.revoked_ttl() == 0 ? spec.effect
                                        : fmt::format("held until the test revokes a lease of {} s",
                                                      run.revoked_ttl()));
@@ -389,7 +386,7 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
     return exit_code == kTimedOutExitCode ? text::Json() : text::Json(exit_code);
   };
   const CallKind kind = point.baseline == nullptr && call != nullptr ? call->kind() : point.kind;
-  report.json = {{kind == crashtest::KEEP_ALIVE ? "keep_alive" : CallKindName(kind), point.number},
+  report.json = {{kind == KEEP_ALIVE ? "keep_alive" : CallKindName(kind), point.number},
                  {"crash", spec.name},
                  {"request", call != nullptr ? text::Json(call->name()) : text::Json()},
                  {"result", kResults.at(static_cast<std::size_t>(report.verdict))},
@@ -436,4 +433,4 @@ std::string FormatOutputTail(const std::string& path) {
   return shown;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::crashtest
