@@ -51,9 +51,6 @@ RANKS = {f"{top}/{name}".removesuffix("/."): (layer, top, rank)
           for layer, tops in enumerate(LAYERS) for top, ranks in tops.items()
           for rank, names in enumerate(ranks) for name in names.split()}
 
-# Sibling folders that still include each other. Add none.
-MUTUAL_FOLDERS = (("src/core/replica/proofs", "src/core/replica/members"),)
-
 # Pure code includes only pure code.
 PURE = ("src/formats/", "src/core/", "src/api/", "src/base/common/", "src/base/text/")
 # These sources print why the process stops, or format and parse dates without reading a clock.
@@ -260,7 +257,7 @@ def check_siblings(root):
                 if pair and folder_of(path) == target_of(include):
                     first_include.setdefault(pair, (path, number))
     for (one, other), place in first_include.items():
-        if one > other and (other, one) in first_include and (str(one), str(other)) not in MUTUAL_FOLDERS:
+        if one > other and (other, one) in first_include:
             path, number = first_include[other, one]
             yield *place, f"{one} and {other} include each other: see also {path}:{number}"
 

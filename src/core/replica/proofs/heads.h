@@ -28,7 +28,7 @@
 
 #include "api/node_condition.h"
 #include "core/replica/core.h"
-#include "core/replica/members/readmission_tracker.h"
+#include "core/replica/proofs/readmission_tracker.h"
 #include "core/replica/proofs/signer_history.h"
 
 namespace cairn::replica {

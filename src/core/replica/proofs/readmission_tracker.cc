@@ -1,4 +1,4 @@
-#include "core/replica/members/readmission_tracker.h"
+#include "core/replica/proofs/readmission_tracker.h"
 
 #include <algorithm>
 #include <utility>
