@@ -129,6 +129,7 @@ void Loop::RunThread() {
       Wait(0);
     }
     ReceiveReplies();
+    (void)AdvanceTasks();  // The calls that its callbacks post leave in this turn too.
     RunJobs();
   }
 }
