@@ -81,7 +81,7 @@ std::span<const FaultCommand> AllFaultCommands() {
        .description = "make the node's disk only pretend to sync",
        .kinds = {{"on", Kind::kFakeSync}, {"off", Kind::kRealSync}},
        .choice_help =
-           "on: `cairn dev power-off` then discards writes that the node has acknowledged.\n"
+           "on: lets `cairn dev power-off` discard writes that the node has acknowledged.\n"
            "off: ends the fault; `power-off` then keeps what the node has written so far."},
       {"wipe", "", "move the node's data aside, and restart it empty", {{"", Kind::kWipe}}},
       {"cutClients", "", "close the connections of the node's clients", {{"", Kind::kCutClients}}},

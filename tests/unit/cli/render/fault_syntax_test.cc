@@ -20,7 +20,8 @@ TEST(StopWordsTest, EveryStopHasItsWords) {
       EXPECT_TRUE(kinds.insert(kind).second) << verb.name;
     }
   }
-  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(Kind::kBreakWatches) -
+  kinds.insert(Kind::kIntercept);  // Only the crash test sends it.
+  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(Kind::kRealSync) -
                               static_cast<std::size_t>(Kind::kFailProcess));
 }
 

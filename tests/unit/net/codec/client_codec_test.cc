@@ -261,7 +261,7 @@ TEST(ClientCodecTest, LimitsHoldToTheByte) {
 
 TEST(ClientCodecTest, AFaultThatNobodyKnowsIsRefused) {
   EXPECT_FALSE(Judge(api::FaultCall{static_cast<api::FaultCall::Kind>(0), 1, 2, 0}).ok());
-  EXPECT_FALSE(Judge(api::FaultCall{static_cast<api::FaultCall::Kind>(21), 1, 2, 0}).ok());
+  EXPECT_FALSE(Judge(api::FaultCall{static_cast<api::FaultCall::Kind>(23), 1, 2, 0}).ok());
   EXPECT_FALSE(Judge(api::FaultCall{api::FaultCall::Kind::kFailLink, 1, 0, 0}).ok());
   EXPECT_FALSE(Judge(api::FaultCall{api::FaultCall::Kind::kFailLink, kMaxNodes + 1, 1, 0}).ok());
 }
