@@ -71,6 +71,24 @@ TEST(HardshipTest, ANewClusterOnALossyNetworkRarelyElectsAgain) {
   EXPECT_LE(elections, 6U);
 }
 
+TEST(HardshipTest, TheWaitAfterFailedElectionsDoesNotOutlastASlowNetwork) {
+  Scenario s(3, 1);
+  ASSERT_TRUE(s.Form());
+  s.world.Endure({.delay_min = kSecond, .delay_max = 3 * kSecond / 2});
+  s.world.RunFor(2 * kMinute);
+  // Node 1 outbids the others, and dies before it can win.
+  for (const NodeId node : s.world.ids()) {
+    for (int election = 0; election < (node == 1 ? 6 : 4); ++election) {
+      s.world.MakeStand(node);
+    }
+  }
+  s.world.RunFor(9 * kSecond / 5);
+  s.world.Kill(1);
+  s.world.Endure({});
+  EXPECT_TRUE(s.world.RunUntil([&] { return s.world.Leader() != 0; }, 15 * kSecond));
+  EXPECT_EQ(s.Trouble(), "none");
+}
+
 TEST(HardshipTest, NodesThatGetLittleProcessorTimeKeepTheirLeader) {
   for (const Micros hold : {50'000U, 300'000U}) {
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {

@@ -449,6 +449,8 @@ void Replica::ConsiderElection() {
     const Micros lead = core_.QuorumRttAtLeast(core_.options.timing.deference);
     next_stand_ = std::max(next_stand_, core_.now + (defer ? lead + core_.Random(lead) : 0));
   }
+  // A wait that was set during long round trips must not outlast them by minutes.
+  next_stand_ = std::min(next_stand_, core_.now + 2 * (core_.ElectionTimeout() << kMostDoublings));
   if (core_.now >= next_stand_) {
     BeginElection();
   }
