@@ -22,7 +22,7 @@ class OperationQueue {
   /// With `is_bounded`, it refuses the operation if too many wait (base/common/limits.h).
   void Submit(Operation operation, const Options& options, bool is_bounded,
               Callback<OperationResult> done);
-  /// Runs on the loop. Fails the operations that wait and all later ones, gives all calls in flight at most a second, and calls `done` when the operations have ended.
+  /// Runs on the loop. Fails unsent operations, and calls `done` once all have ended, within 1 s.
   void Close(std::function<void()> done);
 
  private:

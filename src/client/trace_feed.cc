@@ -1,7 +1,6 @@
 #include "client/trace_feed.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "client/link/outcome.h"
@@ -46,10 +45,9 @@ std::vector<TraceFeed::Update> TraceFeed::Poll() {
     SendPoll(source);
   }
   const auto has_more = [this] {
-    const auto sources = std::views::values(sources_);
-    return std::ranges::any_of(sources, &Source::has_more) &&
-           std::ranges::none_of(sources,
-                                [](const Source& each) { return each.pending_call.has_value(); });
+    return std::ranges::any_of(sources_, [](const auto& each) { return each.second.has_more; }) &&
+           std::ranges::none_of(
+               sources_, [](const auto& each) { return each.second.pending_call.has_value(); });
   };
   loop_.RunUntil(has_more, until);
   return std::exchange(updates_, {});

@@ -6,10 +6,10 @@
 //     if (client == nullptr) { … report error … }
 //     if (const auto put = client->Put("key", "value"); !put.ok()) { … report put.message … }
 //
-// A Client is thread-safe, and has its own background threads and connections. A call that
-// waits, such as Next, delays no other call. Every write is applied
-// at most once, however often the client resends it. A write whose outcome can't be
-// determined is always reported as kUnknown.
+// A Client is thread-safe, and has its own background threads and connections. A call that waits,
+// such as Next, delays no other call. Every write is applied at most once, however often the client
+// resends it. A write whose outcome can't be determined is always reported as kUnknown, and may
+// still be applied.
 //
 // Concurrent operations are applied in any order. If the order matters, wait for the first reply
 // before you start the second operation.
@@ -381,8 +381,8 @@ class Client {
   Reply Leases(std::vector<LeaseState>* leases);
 
   /// Sets `changes` to the next changes, in order, and advances `watch`. Waits up to 0.6 s for the
-  /// first change, so an empty result is normal. After an error, call again: no change is missed. Only kCompacted is
-  /// permanent; the reply's revision is then the first whose changes can be read.
+  /// first change, so an empty result is normal. After an error, call again: no change is missed.
+  /// Only kCompacted is permanent; the reply's revision is then the first with readable changes.
   ///
   /// If `previous` is not null, it gets each change's previous entry, or nullopt if the change
   /// created the key. Reading these may wait several seconds for a node's version index.
@@ -398,7 +398,7 @@ class Client {
   /// 65,536 operations or would exceed 64 MiB.
   std::future<Reply> RunAsync(Operation operation);
   /// Calls `done` exactly once: on the client's thread, or on the caller's if the operation was not
-  /// sent. `done` must not throw or wait for this client. While it runs, the client's other calls wait.
+  /// sent. `done` must not throw or wait for this client. The client's other calls wait for it.
   void RunAsync(Operation operation, std::function<void(Reply)> done);
 
   /// The retention policy: which blocks a cluster keeps (docs/operate/disk.md).
@@ -449,8 +449,8 @@ class Client {
   /// Sets `membership` on success. Returns kUnavailable if there is no majority.
   Reply ListMembers(Membership* membership);
 
-  // The next four methods require an admin. If one is refused, the message says what to do. kUnknown means that the timeout (`patience`, or else the
-  // client's) expired and the change may still happen; it is safe to call again.
+  // The next four methods require an admin. kUnknown means that the timeout (`patience`, or else
+  // the client's) expired and the change may still happen; it is safe to call again.
 
   /// Adds a node; start it with a cluster file that has the cluster key. Unless it is a `learner`,
   /// it becomes a voter once it has caught up. PromoteMember waits for that.
