@@ -34,6 +34,7 @@ LINES = {
     "get": ["get color --proof new.proof"],
     "history": ["history color --proof new.proof"],
     "trace": ["trace"],
+    "bench": ["bench --clients 1 --rate 1 --seconds 0.1"],
     "crashtest": ["crashtest --point 1:before -- true"],
     "verify": ["verify color.proof --key color", "verify full.backup monday.backup"],
     "backup": ["backup new.backup", "backup new.backup --after full.backup"],
@@ -58,7 +59,7 @@ EDITS = {
 OUTPUTS = {
     ("backup", ""): True, ("crashtest", "--junit"): True, ("trace", "--html"): True,
     ("help", "--man"): True, ("dev", ""): True, ("server", "--data"): True,
-    ("server", "--archive"): True,
+    ("server", "--archive"): True, ("bench", "--record"): True,
     ("init", ""): False, ("keys new", "--out"): False, ("put", "--receipt"): False,
     ("get", "--proof"): False, ("history", "--proof"): False, ("receipt", ""): False,
     ("receipt", "--out"): False, ("head", "--out"): False, ("head check", "--out"): False,
