@@ -301,6 +301,24 @@ std::string LastLineOfFailure(const CrashRun& run, const std::string& folder) {
   return lines.empty() ? "" : lines.substr(lines.rfind('\n', lines.size() - 2) + 1);
 }
 
+/// `call` is the call that the fault hit, or null.
+std::string PointTitle(const CrashPoint& point, const CrashRun& run, const CallRecord* call) {
+  const FaultSpec& spec = GetFaultSpec(point.fault);
+  return call == nullptr && !point.name.empty()
+             ? fmt::format("{}, occurrence {}, fault {}",
+                           WithProcess(text::EscapeForTerminal(point.name), point.process),
+                           point.occurrence, spec.name)
+         : call == nullptr
+             ? fmt::format("{} {}, fault {}", CallKindName(point.kind), point.number, spec.name)
+             : fmt::format("{} {}{}: {}", CallKindName(call->kind()), call->number(),
+                           WithProcess(call->kind() == KEEP_ALIVE ? "" : ", " + call->name(),
+                                       call->process()),
+                           run.revoked_ttl() == 0
+                               ? spec.effect
+                               : fmt::format("held until the test revokes a lease of {} s",
+                                             run.revoked_ttl()));
+}
+
 }  // namespace
 
 std::string FormatShellCommand(const std::vector<std::string>& command) {
@@ -348,19 +366,7 @@ PointReport BuildPointReport(const RunOptions& options, const CrashPoint& point,
   report.fault = point.fault;
   report.is_injected = run.is_reached() && run.skipped().empty();
   report.verdict = JudgeRun(options, run);
-  report.title =
-      call == nullptr && !point.name.empty()
-          ? fmt::format("{}, occurrence {}, fault {}",
-                        WithProcess(text::EscapeForTerminal(point.name), point.process),
-                        point.occurrence, spec.name)
-      : call == nullptr
-          ? fmt::format("{} {}, fault {}", CallKindName(point.kind), point.number, spec.name)
-          : fmt::format(
-                "{} {}{}: {}", CallKindName(call->kind()), call->number(),
-                WithProcess(call->kind() == KEEP_ALIVE ? "" : ", " + call->name(), call->process()),
-                run.revoked_ttl() == 0 ? spec.effect
-                                       : fmt::format("held until the test revokes a lease of {} s",
-                                                     run.revoked_ttl()));
+  report.title = PointTitle(point, run, call);
   report.result = DescribeVerdict(report.verdict, point, run);
   if (report.is_failure()) {
     report.details = FormatFailureDetails(options, hit, run, folder);

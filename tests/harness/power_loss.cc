@@ -17,7 +17,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <mutex>
 #include <string>
 
@@ -29,10 +28,7 @@ using cairn::node::SyncJournal;
 
 template <typename Function>
 Function* NextDefinition(const char* name) {
-  Function* next = nullptr;
-  void* const found = ::dlsym(RTLD_NEXT, name);
-  std::memcpy(&next, &found, sizeof next);
-  return next;
+  return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
 const char* JournalFolder() { return std::getenv("POWER_LOSS_JOURNAL"); }

@@ -363,6 +363,7 @@ Client::Reply Client::Next(Watch* watch, std::vector<Entry>* changes,
   range.is_continuation = watch->begun;
   range.with_previous = previous != nullptr;
   const client::OperationResult result = client.NextChanges(&range);
+  replaced.reserve(result.range.previous.size());
   for (const api::Entry& entry : result.range.previous) {
     replaced.push_back(entry.key.empty() ? std::nullopt : std::optional(ToPublicEntry(entry)));
   }

@@ -32,13 +32,16 @@ bool AccessesStore(const api::CallBody& call) {
          std::holds_alternative<api::LeaseCall>(call);
 }
 
+/// Returns 0 if the text does not begin with a number.
+pid_t LeadingPid(const char* text) { return static_cast<pid_t>(std::strtol(text, nullptr, 10)); }
+
 /// Returns the process or its ancestor that is a child of the test, as the node is, or else 0.
 pid_t FindSiblingAbove(pid_t process) {
   for (pid_t parent = 0; process > 0; process = parent) {
     std::string stat;
     std::getline(std::ifstream("/proc/" + std::to_string(process) + "/stat"), stat, '\0');
     const std::size_t name_end = stat.rfind(')');  // It is followed by " S PARENT".
-    parent = name_end == std::string::npos ? 0 : std::atoi(&stat[name_end + 3]);
+    parent = name_end == std::string::npos ? 0 : LeadingPid(&stat[name_end + 3]);
     if (parent == ::getppid()) {
       return process;
     }
@@ -52,7 +55,7 @@ pid_t FindCallOrigin(const std::string& socket) {
   using Entries = std::filesystem::directory_iterator;
   std::error_code error;  // Any process may end during the search. An error ends an iteration.
   for (Entries process("/proc", error); process != Entries(); process.increment(error)) {
-    const pid_t origin = FindSiblingAbove(std::atoi(process->path().filename().c_str()));
+    const pid_t origin = FindSiblingAbove(LeadingPid(process->path().filename().c_str()));
     for (Entries file = origin == 0 ? Entries() : Entries(process->path() / "fd", error);
          file != Entries(); file.increment(error)) {
       if (std::filesystem::read_symlink(*file, error) == socket) {

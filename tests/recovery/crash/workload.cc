@@ -41,6 +41,7 @@ class Watched final : public client::Transport {
   }
   bool Connected() override { return inner_->Connected(); }
   void MeantFor(const Hash& formed) override { inner_->MeantFor(formed); }
+  [[nodiscard]] client::Transport* inner() const { return inner_.get(); }
 
  private:
   std::unique_ptr<client::Transport> inner_;
@@ -122,6 +123,13 @@ class Recorder {
       }
       return std::unique_ptr<client::Transport>(
           std::make_unique<Watched>(std::move(inner).value(), last));
+    };
+    watching.wait = [wait = watching.wait](std::vector<client::Transport*> transports, Micros until,
+                                           int wakeup) {
+      for (client::Transport*& transport : transports) {
+        transport = static_cast<Watched*>(transport)->inner();
+      }
+      wait(transports, until, wakeup);
     };
     return watching;
   }

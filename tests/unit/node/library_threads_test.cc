@@ -26,7 +26,7 @@ class LibraryThreadsTest : public ::testing::Test {
   }
 
   /// Runs the nodes on this thread, and `application` on another.
-  void Run(const std::function<void()>& application) {
+  void RunBesideNodes(const std::function<void()>& application) {
     const std::future<void> ended = std::async(std::launch::async, application);
     while (ended.wait_for(0s) != std::future_status::ready) {
       nodes_.RunOnce();
@@ -61,7 +61,7 @@ TEST_F(LibraryThreadsTest, ManyThreadsMakeCallsOfAllKindsAndEachWriteIsAppliedOn
       EXPECT_EQ(client_->Status().size(), 1U);
     }
   };
-  Run([&] {
+  RunBesideNodes([&] {
     std::vector<std::jthread> threads;
     threads.reserve(kThreads);
     for (int thread = 0; thread < kThreads; ++thread) {
@@ -73,7 +73,7 @@ TEST_F(LibraryThreadsTest, ManyThreadsMakeCallsOfAllKindsAndEachWriteIsAppliedOn
 }
 
 TEST_F(LibraryThreadsTest, AVisitorThatWaitsDelaysNoOtherCall) {
-  Run([this] {
+  RunBesideNodes([this] {
     ASSERT_TRUE(client_->Put("a", "1").ok());
     const auto visit = [this](const Client::Entry& /*entry*/) {
       EXPECT_TRUE(
@@ -85,7 +85,7 @@ TEST_F(LibraryThreadsTest, AVisitorThatWaitsDelaysNoOtherCall) {
 }
 
 TEST_F(LibraryThreadsTest, LeasesShareOneThreadAndOutliveTheirClient) {
-  Run([this] {
+  RunBesideNodes([this] {
     std::vector<std::unique_ptr<Lease>> leases(200);
     ASSERT_TRUE(client_->Put("connect", "first").ok());
     const std::ptrdiff_t before = CountThreads();
@@ -104,7 +104,7 @@ TEST_F(LibraryThreadsTest, LeasesShareOneThreadAndOutliveTheirClient) {
 }
 
 TEST_F(LibraryThreadsTest, TheCallbackOfALossMayWaitForTheClientAndThatOfAPutMayDestroyALease) {
-  Run([this] {
+  RunBesideNodes([this] {
     std::promise<bool> put_after_loss;
     std::unique_ptr<Lease> lease;
     const auto on_lost = [&] { put_after_loss.set_value(client_->Put("lost", "yes").ok()); };
@@ -125,7 +125,7 @@ TEST_F(LibraryThreadsTest, TheCallbackOfALossMayWaitForTheClientAndThatOfAPutMay
 }
 
 TEST_F(LibraryThreadsTest, ACallbackThatWaitsDelaysNoLease) {
-  Run([this] {
+  RunBesideNodes([this] {
     std::unique_ptr<Lease> lease;
     ASSERT_TRUE(client_->HoldLease({.life = 600s}, &lease).ok());
     std::promise<void> entered;

@@ -40,7 +40,7 @@ class BenchTest : public CommandFixture {
   int RunHere(std::vector<std::string> words) {
     words.insert(words.begin(),
                  {"bench", "--config", File(), "--warmup", "0.1", "--seconds", "0.1", "--keep"});
-    return Run(std::move(words));
+    return Run(words);
   }
 };
 

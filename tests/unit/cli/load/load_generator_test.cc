@@ -20,7 +20,7 @@ class LoadTest : public ::testing::Test {
     options_.duration = 1'000'000;
   }
 
-  LoadResult Run() {
+  LoadResult RunLoad() {
     const LoadTarget target{
         .run =
             [this](std::size_t connection, const Client::Operation& operation, const Done& done) {
@@ -68,7 +68,7 @@ class LoadTest : public ::testing::Test {
 };
 
 TEST_F(LoadTest, EveryClientHasOneOperationOpenAtATime) {
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_EQ(result.ErrorCount(), 0U);
   EXPECT_EQ(result.retries, 10U) << "those after the warm-up";
   EXPECT_EQ(most_open_, 6U);
@@ -78,7 +78,7 @@ TEST_F(LoadTest, EveryClientHasOneOperationOpenAtATime) {
 }
 
 TEST_F(LoadTest, ThroughputAndLatencyAreThoseOfTheMeasuredTime) {
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_EQ(result.elapsed, options_.duration);
   // Six clients, each waiting for about ten milliseconds.
   EXPECT_NEAR(result.Throughput(), 600, 60);
@@ -90,7 +90,7 @@ TEST_F(LoadTest, ThroughputAndLatencyAreThoseOfTheMeasuredTime) {
 TEST_F(LoadTest, AFailureIsAnErrorAndNothingElse) {
   delay_ = 5'000'000;
   answer_ = [](const auto&) { return ReplyWith(Outcome::kUnknown); };
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_EQ(result.operations, 0U);
   EXPECT_EQ(result.latency.count(), 0U);
   EXPECT_EQ(result.errors.at(Code::kUnknownOutcome), 6U);
@@ -100,7 +100,7 @@ TEST_F(LoadTest, AFailureIsAnErrorAndNothingElse) {
 TEST_F(LoadTest, RefusalsThatComeAtOnceLetTheRunEnd) {
   delay_ = 0;
   answer_ = [](const auto&) { return ReplyWith(Outcome::kUnavailable); };
-  EXPECT_EQ(Run().MostFrequentError(), Code::kUnavailable);
+  EXPECT_EQ(RunLoad().MostFrequentError(), Code::kUnavailable);
 }
 
 TEST_F(LoadTest, AnOpenLoopCountsFromWhenAnOperationWasDue) {
@@ -111,7 +111,7 @@ TEST_F(LoadTest, AnOpenLoopCountsFromWhenAnOperationWasDue) {
     delay_ = operations_.size() == 1 ? 500'000 : 1'000;
     return ReplyWith(Outcome::kOk);
   };
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_EQ(result.latency.count(), 100U) << "what was due while it stalled is made up for";
   EXPECT_EQ(result.late, 0U);
   EXPECT_GE(result.latency.max(), 500'000U);
@@ -122,7 +122,7 @@ TEST_F(LoadTest, AnOpenLoopCountsFromWhenAnOperationWasDue) {
 TEST_F(LoadTest, AnOpenLoopSaysWhatItCouldNotBegin) {
   options_.rate = 10'000;
   options_.warmup = 0;
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_NEAR(static_cast<double>(result.late), 10'000 - 600, 70);
   EXPECT_EQ(result.latency.count(), 10'000U) << "an overload does not look fast";
   EXPECT_GT(result.latency.Percentile(50), 400'000U);
@@ -133,7 +133,7 @@ TEST_F(LoadTest, AReadMustGetItsOwnValueOrNone) {
   answer_ = [](const Client::Operation& get) {
     return ReplyWith(get.key.back() == '7' ? Outcome::kOk : Outcome::kNotFound, "of another key");
   };
-  const LoadResult result = Run();
+  const LoadResult result = RunLoad();
   EXPECT_GT(result.errors.at(Code::kIntegrity), 0U);
   EXPECT_EQ(result.errors.size(), 1U);
   EXPECT_GT(result.not_found, 0U);
@@ -144,7 +144,7 @@ TEST_F(LoadTest, AFillPutsEveryKeyOnceAndEnds) {
   options_.op = LoadOp::kFill;
   options_.keys = 500;
   options_.warmup = 0;
-  EXPECT_EQ(Run().operations, 500U);
+  EXPECT_EQ(RunLoad().operations, 500U);
   EXPECT_EQ(operations_.size(), 500U);
 }
 
@@ -156,7 +156,7 @@ TEST_F(LoadTest, AStoppedRunReportsEveryPutThatItHasStarted) {
     ++outcomes[code];
   };
   options_.should_stop = [this] { return now_ >= 1'500'000; };
-  (void)Run();
+  (void)RunLoad();
   EXPECT_EQ(now_, 1'500'000U);
   EXPECT_EQ(outcomes[Code::kUnknownOutcome], 6U);
   EXPECT_EQ(outcomes[Code::kOk], operations_.size() - 6);
