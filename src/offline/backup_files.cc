@@ -148,7 +148,7 @@ Result<std::vector<std::string>> ExpandDirectories(const std::vector<std::string
 Result<InputFile> OpenInputFile(const std::string& path, const std::string& kind,
                                 const std::string& producers) {
   const std::string wanted = "a file that " + producers + " wrote";
-  struct stat info {};
+  struct stat info{};
   if (path == "-" && ::isatty(STDIN_FILENO) == 1) {
     return Status::Usage("standard input is a terminal; name a file, or pipe the " + kind + " in");
   }

@@ -29,7 +29,7 @@ constexpr std::size_t kMaxIdentityBytes = 65'536;
 Status CheckNotRunning(const DiskSummary& disk) {
   const storage::FileDescriptor file(
       ::open((disk.directory + "/ledger/LOCK").c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = F_RDLCK;
   if (!file.valid() || ::fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) {
     return Status::Ok();

@@ -42,7 +42,7 @@ std::string FollowLinks(std::filesystem::path path, bool stop_at_descriptor) {
 
 /// Returns a text that changes when the file is written or replaced, or "" if there is no file.
 std::string FileVersion(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat(path.c_str(), &info) != 0 ? ""
                                            : fmt::format("{} {} {}.{}", info.st_ino, info.st_size,
                                                          info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
@@ -80,7 +80,7 @@ Status WriteToStream(const std::string& path, std::string_view bytes) {
 
 Result<OutputFile> OutputFile::Create(const std::string& path, const OutputKind& kind) {
   // This call also fails for a loop of links, and for a link that the kernel would not follow.
-  struct stat info {};
+  struct stat info{};
   const bool exists = ::stat(path.c_str(), &info) == 0;
   if (!exists && errno != ENOENT) {
     return OutputError(path);

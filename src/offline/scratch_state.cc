@@ -26,7 +26,7 @@ constexpr std::string_view kMkdtempSuffix = "XXXXXX";
 storage::FileDescriptor LockFolder(const std::string& path) {
   storage::FileDescriptor folder(
       ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  struct stat info {};
+  struct stat info{};
   const bool locked = folder.valid() && ::fstat(folder.get(), &info) == 0 &&
                       info.st_uid == ::geteuid() && ::flock(folder.get(), LOCK_EX | LOCK_NB) == 0;
   return locked ? std::move(folder) : storage::FileDescriptor();

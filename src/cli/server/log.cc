@@ -129,7 +129,7 @@ class ServerLogSink : public StandardError {
         filters_(!style.force_emphasis),
         is_brief_(!style.json && !style.verbose && ::isatty(STDERR_FILENO) == 1) {
     set_color(spdlog::level::trace, NodeColour(id));
-    struct stat file {};
+    struct stat file{};
     if (::fstat(STDERR_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
       writer_ = new AsyncWriter;  // Never freed, because its thread runs until exit.
     }
@@ -192,7 +192,7 @@ class ServerLogSink : public StandardError {
 
 /// Returns the path of the descriptor's file, or "" if it is not a regular file or was unlinked.
 std::string PathOf(int fd) {
-  struct stat file {};
+  struct stat file{};
   if (::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink == 0) {
     return {};
   }
@@ -204,7 +204,7 @@ std::string PathOf(int fd) {
 /// Redirects `fd` to append to `path`, creating the file if necessary. Returns false and sets errno
 /// on failure.
 bool ReopenFile(int fd, const std::string& path) {
-  struct stat before {};
+  struct stat before{};
   const mode_t mode = ::fstat(fd, &before) == 0 ? before.st_mode & 0777 : 0644;
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode);
   if (file < 0) {

@@ -15,7 +15,7 @@ namespace {
 
 /// Anyone who can edit the cluster file can grant access to the cluster.
 void WarnIfClusterFileWritable(const config::Cluster& cluster) {
-  struct stat info {};
+  struct stat info{};
   if (cluster.has_keys() && ::stat(cluster.path.c_str(), &info) == 0 &&
       (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
     spdlog::warn(

@@ -19,7 +19,7 @@ sem_t suspend_requests;  // Posted by the handler of SIGTSTP.
 
 /// Sets a handler, unless the process ignores or already handles the signal.
 void HandleIfDefault(int number, void (*handler)(int)) {
-  struct sigaction before {};
+  struct sigaction before{};
   if (::sigaction(number, nullptr, &before) == 0 && before.sa_handler == SIG_DFL) {
     std::signal(number, handler);
   }

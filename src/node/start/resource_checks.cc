@@ -36,7 +36,7 @@ std::string FormatAmount(std::uint64_t count, std::uint64_t unit) {
 
 Status CheckLimit(__rlimit_resource limit, const char* name, const char* option, std::uint64_t unit,
                   const std::string& subject, std::uint64_t need) {
-  struct rlimit limits {};
+  struct rlimit limits{};
   if (::getrlimit(limit, &limits) != 0) {
     return Status::Ok();
   }
@@ -93,7 +93,7 @@ Status CheckThreads(const ResourceNeeds& needs) {
   ThreadProbe probe;
   while (probe.size() < needs.threads) {
     if (const int error = probe.Add(); error != 0) {
-      struct rlimit limit {};
+      struct rlimit limit{};
       const bool known = ::getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
       return Status::Other(fmt::format(
           "only {} of the {} threads that {} needs can be started ({}): raise the limit of "
@@ -156,7 +156,7 @@ void PrepareBackgroundWork() {
 
 Status CheckFreeSpace(const std::string& directory, std::uint64_t bytes, std::string_view purpose) {
   const std::string path = storage::AbsolutePath(directory);
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(NearestExistingPath(path).c_str(), &disk) != 0) {
     return storage::SystemError("get the free disk space of", path, errno);
   }

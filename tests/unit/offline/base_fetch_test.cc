@@ -37,8 +37,8 @@ class BaseFetchTest : public ::testing::Test {
     backup::FileWriter writer(sink, stage_.StartOf(0, backup::BackupStage::kLast));
     const BackupNodes nodes{
         .order = {2, 3}, .id = 77, .base = {index_.slot(), index_.digest(), index_.bytes().size()}};
-    Status status = CopyBase(
-        &client_, [this] { return fake_.now; }, nodes, &writer, [](auto...) {});
+    Status status =
+        CopyBase(&client_, [this] { return fake_.now; }, nodes, &writer, [](auto...) {});
     const std::size_t bytes = writer.bytes();
     EXPECT_TRUE(writer.Finish("").ok());
     EXPECT_TRUE(!status.ok() || (bytes > index_.file_bytes() &&

@@ -91,8 +91,7 @@ struct Torn {
   }
 
   /// `beside` runs again and again on a thread of its own meanwhile.
-  Status Fetch(
-      Slot needed, const std::function<void()>& beside = [] {}) {
+  Status Fetch(Slot needed, const std::function<void()>& beside = [] {}) {
     std::atomic<bool> over = false;
     std::thread others([&] {
       while (!over) {
