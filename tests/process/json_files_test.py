@@ -46,6 +46,7 @@ keys init --config <config
 keys certs --config <keyed
 keys new reports --out >
 keys show <key
+bench --seconds 1 --clients 1 --record >
 crashtest --junit > --point 1:before -- {program} put k v
 """
 # `cairn dev` starts a cluster of its own, and has its own tests. The file of `cairn trace`

@@ -24,7 +24,7 @@ NOT_SWEPT = {("dev",), ("init",), ("server",), ("crashtest",), ("keys", "init")}
 # The sample for each option that reads a file.
 OPTION_SAMPLES = {"--after": "monday.head", "--head": "tuesday.head", "--value": "value",
                   "--config": "cluster.toml"}
-OUTPUT_OPTIONS = {"--out", "--receipt", "--proof", "--html", "--junit"}
+OUTPUT_OPTIONS = {"--out", "--receipt", "--proof", "--html", "--junit", "--record"}
 
 
 class _WithBackups(SharedClusterTest):
