@@ -115,11 +115,9 @@ void Call::Transmit(std::string bytes) {
   }
 }
 
-void Call::Send(std::string_view message) {
-  if (!is_finished_) {
-    CAIRN_CHECK(remaining_bytes_ == 0, "the previous message is complete");
-    Transmit(Frame(message));
-  }
+void Call::Send(std::string message) {
+  Begin(message.size());
+  Write(std::move(message));
 }
 
 void Call::Begin(std::size_t bytes) {

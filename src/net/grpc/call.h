@@ -66,12 +66,16 @@ class Call : public std::enable_shared_from_this<Call> {
   void AllowIdleStart() { exchange_->AllowIdleStart(); }
 
   /// Sends a whole message.
-  void Send(std::string_view message);
+  void Send(std::string message);
   /// Begins a message of `bytes` bytes, whose content follows through Write. A message of 4 GiB or
   /// more ends the call. Requires: the previous message is complete.
   void Begin(std::size_t bytes);
   /// Sends the next chunk of the message. Exceeding the length given to Begin resets the stream.
   void Write(std::string chunk);
+  /// See http::Exchange::HasSpareCapacity.
+  [[nodiscard]] bool HasSpareCapacity(std::size_t bytes) const {
+    return exchange_->HasSpareCapacity(bytes);
+  }
   /// Runs `callback` once the client has read most of the output and the server has memory for
   /// `bytes` more. Replaces a pending callback.
   void WhenWritable(std::function<void()> callback, std::size_t bytes = 0);

@@ -55,6 +55,9 @@ class Exchange {
 
   /// Returns whether the exchange is open and less than 64 KiB of its output is unsent.
   [[nodiscard]] virtual bool IsWritable() const = 0;
+  /// Returns whether `bytes` may be written now without a reservation, because less than 1 MiB is
+  /// unsent and the server has plenty of memory.
+  [[nodiscard]] virtual bool HasSpareCapacity(std::size_t bytes) const = 0;
   /// Runs `callback` once IsWritable is true and the server has reserved memory for `bytes` more.
   /// Reservations are granted in order, but up to 64 KiB never wait for other exchanges. Call this
   /// before producing a large chunk, even before Begin or Send. The reservation lasts until the

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/common/check.h"
 #include "net/http/protocol.h"
 
 namespace cairn::net::http {
@@ -22,6 +23,7 @@ constexpr std::int32_t kConnectionWindow = 4 << 20;
 // next frames, or after this delay at the latest.
 constexpr Micros kMaxPingAckDelay = 10'000;
 constexpr std::size_t kMaxPendingPings = 1000;
+constexpr std::size_t kFrameHeaderBytes = 9;
 // grpc-java waits at least twice as long before it probes a silent connection. More pings could
 // stall Go's client, which stops reading while 50 of its acks are queued behind a slow body.
 constexpr Micros kHttp2PingInterval = 5 * kSecond;
@@ -97,6 +99,8 @@ class Http2 final : public Protocol {
     }
     const std::uint8_t* frames = nullptr;
     ssize_t bytes = 0;
+    out_ = out;
+    target_bytes_ = target_bytes;
     while (out->size() < target_bytes &&
            (bytes = nghttp2_session_mem_send(session_, &frames)) > 0) {
       out->append(BytesToView(frames, static_cast<std::size_t>(bytes)));
@@ -198,6 +202,12 @@ class Http2 final : public Protocol {
         callbacks,
         [](nghttp2_session*, std::uint8_t, Id id, const std::uint8_t* data, std::size_t size,
            void* self) { return Invoke<&Http2::OnData, int>(self, id, BytesToView(data, size)); });
+    nghttp2_session_callbacks_set_send_data_callback(
+        callbacks, [](nghttp2_session*, nghttp2_frame* frame, const std::uint8_t* header,
+                      std::size_t size, nghttp2_data_source*, void* self) {
+          return Invoke<&Http2::WriteData, int>(self, frame->hd.stream_id,
+                                                BytesToView(header, kFrameHeaderBytes), size);
+        });
     nghttp2_session_callbacks_set_on_stream_close_callback(
         callbacks, [](nghttp2_session*, Id id, std::uint32_t, void* self) {
           return Invoke<&Http2::RemoveStream, int>(self, id);
@@ -352,9 +362,9 @@ class Http2 final : public Protocol {
     AddFields(reply.headers);
     const nghttp2_data_provider body{
         {},
-        [](nghttp2_session*, Id stream_id, std::uint8_t* buffer, std::size_t size,
-           std::uint32_t* flags, nghttp2_data_source*, void* self) {
-          return Invoke<&Http2::FillData, ssize_t>(self, stream_id, buffer, size, flags);
+        [](nghttp2_session*, Id stream_id, std::uint8_t*, std::size_t size, std::uint32_t* flags,
+           nghttp2_data_source*, void* self) {
+          return Invoke<&Http2::MeasureData, ssize_t>(self, stream_id, size, flags);
         }};
     const bool is_complete = output.has_length && entry->stream->unsent().empty();
     (void)nghttp2_submit_response(session_, id, fields_.data(), fields_.size(),
@@ -381,16 +391,16 @@ class Http2 final : public Protocol {
     }
   }
 
-  ssize_t FillData(Id id, std::uint8_t* buffer, std::size_t size, std::uint32_t* flags) {
+  /// Returns the length of the stream's next DATA frame, which WriteData then writes.
+  ssize_t MeasureData(Id id, std::size_t max_bytes, std::uint32_t* flags) {
     Entry* const entry = Find(id);
     if (entry == nullptr || entry->stream->output().aborted) {
       return NGHTTP2_ERR_DEFERRED;  // until the reset
     }
     Stream& stream = *entry->stream;
-    const std::size_t bytes = stream.unsent().copy(reinterpret_cast<char*>(buffer), size);
-    stream.MarkSent(bytes);
-    progress_.Add(bytes);
-    if (!stream.output().ended || !stream.unsent().empty()) {
+    const std::size_t bytes = std::min(stream.unsent_bytes(), max_bytes);
+    *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+    if (!stream.output().ended || bytes < stream.unsent_bytes()) {
       return bytes == 0 ? ssize_t{NGHTTP2_ERR_DEFERRED} : static_cast<ssize_t>(bytes);
     }
     *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -403,8 +413,24 @@ class Http2 final : public Protocol {
     return static_cast<ssize_t>(bytes);
   }
 
+  int WriteData(Id id, std::string_view header, std::size_t bytes) {
+    Stream& stream = *streams_.at(id).stream;
+    out_->append(header);
+    progress_.Add(bytes);
+    while (bytes > 0) {
+      const std::string_view chunk = stream.unsent().substr(0, bytes);
+      CAIRN_CHECK(!chunk.empty(), "a frame is written right after it is measured");
+      out_->append(chunk);
+      bytes -= chunk.size();
+      stream.MarkSent(chunk.size());
+    }
+    return out_->size() < target_bytes_ ? 0 : NGHTTP2_ERR_PAUSE;
+  }
+
   ClientContext* const client_;
   nghttp2_session* session_ = nullptr;
+  std::string* out_ = nullptr;  // These two are the arguments of the running Produce.
+  std::size_t target_bytes_ = 0;
   std::map<Id, Entry> streams_;
   std::vector<Id> changed_;
   std::vector<nghttp2_nv> fields_;                  // reused to avoid allocations

@@ -10,6 +10,10 @@ bool MemoryBudget::Share::full() const {
   return used > kGuaranteedBytes && (used > budget->limit_ / 2 || budget->used_ > budget->limit_);
 }
 
+bool MemoryBudget::Share::HasSpare(std::size_t bytes) const {
+  return used + bytes <= budget->limit_ / 4 && budget->used_ + bytes <= budget->limit_ / 2;
+}
+
 bool MemoryBudget::Share::blocks_others() const {
   const std::size_t largest = budget->limit_ / 4;  // the cap on a reservation in Grant
   return used > 0 && budget->used_ + largest > budget->limit_ &&

@@ -19,6 +19,8 @@ class MemoryBudget {
 
     /// Returns whether the connection must not take more. Its first 4 KiB are always allowed.
     [[nodiscard]] bool full() const;
+    /// Returns whether `bytes` more would use at most half of what reservations may use.
+    [[nodiscard]] bool HasSpare(std::size_t bytes) const;
     /// Returns whether another connection may be waiting for memory that this connection uses.
     [[nodiscard]] bool blocks_others() const;
   };

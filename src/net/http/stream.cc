@@ -11,6 +11,9 @@ namespace {
 
 // A stream is writable while fewer bytes than this are unsent.
 constexpr std::size_t kWritableThresholdBytes = 64 * 1024;
+constexpr std::size_t kMaxSpareBacklogBytes = 1024 * 1024;
+// Chunks are joined up to this size. Larger ones are queued without a copy.
+constexpr std::size_t kMaxJoinedBytes = 16 * 1024;
 constexpr char kBodyTooLarge[] = "a value has 1,552 KiB at most; nothing was read or changed";
 
 /// RFC 9110, section 5.6.7. The names are English, because cairn never sets LC_TIME.
@@ -287,17 +290,16 @@ void Stream::Append(std::string chunk) {
   if (chunk.empty()) {
     return;
   }
-  if (reply_buffer_.empty()) {
-    reply_buffer_ = std::move(chunk);
+  if (chunks_.empty()) {
     progress_ = {.at = Loop::now()};
-  } else {
-    if (sent_offset_ >= reply_buffer_.size() / 2) {
-      reply_buffer_ = std::string(unsent());
-      sent_offset_ = 0;
-    }
-    reply_buffer_ += chunk;
   }
-  unsent_claim_.Set(reply_buffer_.size());
+  queued_bytes_ += chunk.size();
+  if (!chunks_.empty() && chunks_.back().size() + chunk.size() <= kMaxJoinedBytes) {
+    chunks_.back() += chunk;
+  } else {
+    chunks_.push_back(std::move(chunk));
+  }
+  unsent_claim_.Set(queued_bytes_);
   if (write_wait_ == WriteWait::kNone) {
     reserved_claim_.Drop();
   }
@@ -338,8 +340,8 @@ void Stream::Detach() {
     return;
   }
   Close(true);
-  std::string().swap(reply_buffer_);
-  sent_offset_ = 0;
+  chunks_.clear();
+  queued_bytes_ = sent_offset_ = 0;
   small_claim_.Drop();
   large_claim_.Drop();
   unsent_claim_.Drop();
@@ -365,19 +367,21 @@ void Stream::Close(bool notify) {
 void Stream::MarkSent(std::size_t bytes) {
   sent_offset_ += bytes;
   progress_.Add(bytes);
-  if (sent_offset_ == reply_buffer_.size()) {
-    std::string().swap(reply_buffer_);
-    sent_offset_ = 0;
-    unsent_claim_.Set(0);
+  if (!chunks_.empty() && sent_offset_ == chunks_.front().size()) {
+    chunks_.pop_front();
+    queued_bytes_ -= std::exchange(sent_offset_, 0);
+    unsent_claim_.Set(queued_bytes_);
   }
   CheckWritable();
 }
 
-bool Stream::IsUnreadSince(Micros time) const {
-  return !reply_buffer_.empty() && progress_.at <= time;
-}
+bool Stream::IsUnreadSince(Micros time) const { return !chunks_.empty() && progress_.at <= time; }
 
-bool Stream::IsWritable() const { return open() && unsent().size() < kWritableThresholdBytes; }
+bool Stream::IsWritable() const { return open() && unsent_bytes() < kWritableThresholdBytes; }
+
+bool Stream::HasSpareCapacity(std::size_t bytes) const {
+  return open() && unsent_bytes() < kMaxSpareBacklogBytes && client_->replies.HasSpare(bytes);
+}
 
 void Stream::WhenWritable(std::size_t bytes, std::function<void()> callback) {
   if (!open()) {
@@ -394,11 +398,10 @@ void Stream::CheckWritable() {
   if (write_wait_ != WriteWait::kAwaitsClient || !IsWritable()) {
     return;
   }
-  if (sent_offset_ >=
-      kWritableThresholdBytes) {  // Frees the sent prefix, which could block the reservation.
-    reply_buffer_ = std::string(unsent());
-    sent_offset_ = 0;
-    unsent_claim_.Set(reply_buffer_.size());
+  if (sent_offset_ >= kWritableThresholdBytes) {  // The sent part could block the reservation.
+    std::string(unsent()).swap(chunks_.front());
+    queued_bytes_ -= std::exchange(sent_offset_, 0);
+    unsent_claim_.Set(queued_bytes_);
   }
   if (requested_bytes_ <= kWritableThresholdBytes) {
     return NotifyWritable();

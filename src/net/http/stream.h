@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -89,9 +90,13 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   [[nodiscard]] std::size_t receive_window() const;
   [[nodiscard]] bool streamed() const { return input_.streamed; }
   [[nodiscard]] bool body_complete() const { return input_.complete; }
+  [[nodiscard]] std::size_t unsent_bytes() const { return queued_bytes_ - sent_offset_; }
+  /// Returns the start of the unsent output. It is empty only if all output is sent.
   [[nodiscard]] std::string_view unsent() const {
-    return std::string_view(reply_buffer_).substr(sent_offset_);
+    return chunks_.empty() ? std::string_view()
+                           : std::string_view(chunks_.front()).substr(sent_offset_);
   }
+  /// Requires: `bytes` is at most the size of unsent().
   void MarkSent(std::size_t bytes);
   /// Returns whether output is unsent and the client has made no progress since `time`.
   [[nodiscard]] bool IsUnreadSince(Micros time) const;
@@ -116,6 +121,7 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   void End(Headers trailers) override;
   void Abort() override;
   [[nodiscard]] bool IsWritable() const override;
+  [[nodiscard]] bool HasSpareCapacity(std::size_t bytes) const override;
   void WhenWritable(std::size_t bytes, std::function<void()> callback) override;
 
  private:
@@ -155,8 +161,9 @@ class Stream final : public Exchange, public std::enable_shared_from_this<Stream
   Output output_;
   Callbacks callbacks_;
   bool is_active_ = false;
-  std::string reply_buffer_;
-  std::size_t sent_offset_ = 0;
+  std::list<std::string> chunks_;  // The output. No chunk is empty or completely sent.
+  std::size_t queued_bytes_ = 0;   // The size of all chunks.
+  std::size_t sent_offset_ = 0;    // Into the first chunk.
   Progress progress_;
   WriteWait write_wait_ = WriteWait::kNone;
   std::size_t requested_bytes_ = 0;
