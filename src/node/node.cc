@@ -141,8 +141,8 @@ int Node::WaitMs() const {
   if (driver_.HasWork() || service_.calls().HasWork() || checkpointer_.HasWork()) {
     return 0;
   }
-  if (replica_.IsBatching() || checkpointer_.is_sweeping() || index.IsSweeping() ||
-      replica_.backpressure().IsActive() || index.IsWaitingForStorage()) {
+  if (replica_.IsBatching() || replica_.AwaitsPause() || checkpointer_.is_sweeping() ||
+      index.IsSweeping() || replica_.backpressure().IsActive() || index.IsWaitingForStorage()) {
     return kShortWaitMs;
   }
   if (!replica_.IsIdle() || replica_.leaving() || service_.NeedsTicks() ||
@@ -266,6 +266,9 @@ void Node::ReceiveMessages(Micros began) {
       break;
     }
     bytes += replica::ApproximateSize(message->message);
+    if (driver_.stops().Ignores(*message)) {
+      continue;
+    }
     replica_.Step(*message);
     trace_.OnMessage(*message);
     events_.OnMessage(*message);

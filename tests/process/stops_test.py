@@ -110,8 +110,9 @@ class StopsWithOneLeader(_StopsCase):
         for node_id in others:
             self.stop("hold", node_id, "accepted")
         self.assert_shown(others[0], "holds back each Accepted")
-        done = cluster.cairn("put", "--timeout", "1", "held", "value")
-        self.assertEqual(done.code, 5, done)
+        for node_id in (leader, others[0]):
+            done = cluster.cairn("put", "--timeout", "1", "--node", str(node_id), "held", "value")
+            self.assertEqual(done.code, 5, done)
         for node_id in others:
             self.assertRegex(self.stop("release", node_id), r"[1-9]\d* messages? leaves? now")
         self.assertEqual(cluster.get("held"), b"value")
@@ -120,9 +121,9 @@ class StopsWithOneLeader(_StopsCase):
         cluster, leader = self.cluster, steady_leader(self.cluster)
         cluster.settle()
         self.stop("hold", leader, "decided")
-        first = cluster.put("told", "1")["slot"]
-        second = cluster.put("told", "2")["slot"]
         follower = next(n for n in cluster.nodes if n != leader)
+        first = cluster.put("told", "1", "--node", str(follower))["slot"]
+        second = cluster.put("told", "2")["slot"]
         # The second block says that the first one is decided, if anybody says so.
         wait_until("it has the blocks", lambda: self.report(follower)["tip"] >= second)
         self.assertLess(self.report(follower)["decided"], first)

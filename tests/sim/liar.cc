@@ -106,6 +106,7 @@ class Liar {
   void operator()(paxos::ProbeAck& m) {
     Ballot(&m.ballot);
     Number(&m.number);
+    Number(&m.durable_tip);
   }
   void operator()(paxos::TakeOver& m) {
     Ballot(&m.ballot);

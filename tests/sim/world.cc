@@ -300,11 +300,16 @@ void World::ScheduleTurn(NodeId id) {
   } else if (node.replica->IsBatching()) {
     situations_.Note(Situation::kRequestsGathered);
     WakeAt(id, now_ + kShortWait);
+  } else if (node.replica->AwaitsPause()) {
+    WakeAt(id, now_ + kShortWait);
   }
 }
 
 void World::CheckRules(NodeId id, Slot decided) {
   const Node& node = nodes_.at(id);
+  if (decided > invariants_.decided() && !node.replica->leading()) {
+    situations_.Note(Situation::kFollowerDecidedFirst);
+  }
   for (const auto& breach :
        {invariants_.BallotsOnlyGoUp(id, node.replica->acceptor()),
         invariants_.AcceptsNothingBelowItsPromise(id, node.replica->acceptor()),

@@ -23,6 +23,11 @@ constexpr Micros kSlowFrame = 40'000;
 /// Whether the network must not duplicate the message (core/replica/peer_message.h).
 bool OnlyOnce(const replica::Message& message) { return !replica::IsRetransmitted(message); }
 
+bool IsLeadersVote(const replica::Inbound& inbound) {
+  const auto* const vote = std::get_if<paxos::Accepted>(&inbound.message);
+  return vote != nullptr && vote->ballot.node == inbound.from;
+}
+
 }  // namespace
 
 void World::Endure(const Hardship& hardship) {
@@ -171,6 +176,15 @@ void World::Send(NodeId from, NodeId place, const replica::Outbound& message) {
                      : sender.replica->fencing().MakeStamp(sender.disk.commits()),
       sender.startup ? replica::SeenStamp() : sender.replica->fencing().SeenStampOf(message.to),
       sender.disk.era()};
+  if (release(from) != Release::kPresent || release(place) != Release::kPresent) {
+    // Up to 0.7.0, leaders announce no vote (R5), and nodes neither use one nor report their tip.
+    if (IsLeadersVote(inbound)) {
+      return;
+    }
+    if (auto* const ack = std::get_if<paxos::ProbeAck>(&inbound.message)) {
+      ack->durable_tip = 0;
+    }
+  }
   if (lie_ && (Up(place) || IsStarting(place))) {
     Random dice(*std::exchange(lie_, std::nullopt));
     const Node& told = nodes_.at(place);

@@ -27,6 +27,11 @@ void World::NoteArrival(NodeId to, const replica::Inbound& inbound, std::uint64_
   if (nodes_.at(to).life != life) {
     situations_.Note(Situation::kMessageReachedALaterLife);
   }
+  if (const replica::Replica& receiver = *nodes_.at(to).replica;
+      std::holds_alternative<replica::ForwardRead>(inbound.message) && receiver.leading() &&
+      receiver.acceptor().log().decided() < decided() && last_leader_ == to) {
+    situations_.Note(Situation::kReadWhileFollowerAhead);
+  }
   if (const auto* promise = std::get_if<paxos::Promise>(&inbound.message)) {
     if (!promise->blocks.empty() && promise->tip > promise->decided) {
       situations_.Note(Situation::kPromiseCarriedUndecidedBlocks);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "core/paxos/quorum.h"
 
 namespace cairn::paxos {
 namespace {
@@ -127,6 +128,20 @@ void Acceptor::OnDecided(const Ballot& ballot, Slot decided) {
   // extreme decides nothing.
   if (ballot == accepted_ && decided <= matched_ + kMaxSlotLeap) {
     SetDecided(std::min(decided, matched_));
+  }
+}
+
+void Acceptor::OnLeaderVote(const Accepted& vote) {
+  if (vote.ballot == accepted_) {
+    leader_vote_ = {vote.ballot, std::min(vote.tip, matched_)};
+  }
+}
+
+void Acceptor::DecideWithLeader(NodeId self, Incarnation incarnation, const Accepted& own_vote) {
+  const Slot both = std::min({leader_vote_.tip, own_vote.tip, matched_});
+  if (both > log_.decided() && leader_vote_.ballot == accepted_ && own_vote.ballot == accepted_ &&
+      only_appended_ && DecidesWithLeader(log_, accepted_, self, incarnation)) {
+    SetDecided(both);
   }
 }
 

@@ -50,6 +50,11 @@ class Acceptor {
   Verdict OnAccept(const Accept& accept);
   /// The leader of `ballot` says that all up to `decided` is decided.
   void OnDecided(const Ballot& ballot, Slot decided);
+  /// The leader of `vote.ballot` says that its own disk has the log up to `vote.tip`.
+  void OnLeaderVote(const Accepted& vote);
+  /// R5: decides what both this node and its leader have durably, if the two are a quorum.
+  /// `own_vote` describes this node's disk.
+  void DecideWithLeader(NodeId self, Incarnation incarnation, const Accepted& own_vote);
   /// Whether a node that knows these blocks as decided has another chain than this one: they do not
   /// link with each other, or with what is decided here.
   [[nodiscard]] bool Contradicts(std::span<const BlockPtr> blocks) const;
@@ -109,6 +114,7 @@ class Acceptor {
   Log log_;
   // Volatile.
   Slot matched_ = 0;
+  Accepted leader_vote_;
   bool changed_ = false;
   bool only_appended_ = true;
   bool promise_changed_ = false;

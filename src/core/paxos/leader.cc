@@ -1,11 +1,23 @@
 #include "core/paxos/leader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/common/check.h"
 #include "core/paxos/quorum.h"
 
 namespace cairn::paxos {
+namespace {
+
+Slot GreatestSlot(const std::map<NodeId, Slot>& slots) {
+  Slot greatest = 0;
+  for (const auto& [node, slot] : slots) {
+    greatest = std::max(greatest, slot);
+  }
+  return greatest;
+}
+
+}  // namespace
 
 void Leader::OnAccepted(NodeId node, Incarnation incarnation, Slot tip) {
   Slot& known = accepted_[node][incarnation];
@@ -46,35 +58,61 @@ Slot Leader::Tally(const Log& log) const {
   return decided;
 }
 
+Slot Leader::Announce(NodeId node, const Log& log) {
+  const Slot own = std::min(AcceptedBy(ballot_.node, ballot_.incarnation), log.tip());
+  const Member* const member = log.members().Find(node);
+  if (own <= log.decided() || member == nullptr ||
+      !DecidesWithLeader(log, ballot_, node, member->incarnation)) {
+    return 0;
+  }
+  return std::exchange(announced_[node], own) < own ? own : 0;
+}
+
+bool Leader::MayBeAhead(NodeId node, const Log& log) const {
+  const auto announced = announced_.find(node);
+  return announced != announced_.end() && announced->second > log.decided();
+}
+
+Slot Leader::ReadPoint(const Log& log) const {
+  return std::max(log.decided(), GreatestSlot(announced_));
+}
+
 std::uint64_t Leader::StartProbe() {
   CAIRN_CHECK(!ProbeUnderWay(), "one round of confirmation at a time");
   probe_acks_.emplace(ballot_.node, ballot_.incarnation);
+  probe_bounds_ = announced_;
   return ++probe_;
 }
 
-bool Leader::OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t number,
-                        const Log& log) {
-  if (!ProbeUnderWay() || number != probe_) {
-    return false;
+void Leader::OnProbeAck(NodeId node, Incarnation incarnation, const ProbeAck& ack, const Log& log) {
+  if (!ProbeUnderWay() || ack.number != probe_) {
+    return;
   }
   probe_acks_.emplace(node, incarnation);
+  // The node's decided slot would be no bound, because a restart lowers it.
+  if (const auto bound = probe_bounds_.find(node); bound != probe_bounds_.end() &&
+                                                   ack.durable_tip != 0 &&
+                                                   log.members().IsVoter(node, incarnation)) {
+    bound->second = std::min(bound->second, ack.durable_tip);
+  }
+}
+
+std::optional<Slot> Leader::TryEndProbe(const Log& log) {
   const auto confirms = [this](const Member& voter) {
     return probe_acks_.contains({voter.id, voter.incarnation});
   };
-  if (!HasQuorum(log.members(), confirms)) {
-    return false;
+  const Slot bound = GreatestSlot(probe_bounds_);
+  if (!ProbeUnderWay() || bound > log.decided() || !HasQuorum(log.members(), confirms)) {
+    return std::nullopt;
   }
   probe_acks_.clear();
-  return true;
+  return bound;
 }
 
 bool Leader::IsConfirmedBy(NodeId node, Incarnation incarnation, const Ballot& promised,
                            const Log& log) const {
-  const auto confirms = [&](const Member& voter) {
-    return (voter.id == node && voter.incarnation == incarnation) ||
-           (voter.id == ballot_.node && voter.incarnation == ballot_.incarnation);
-  };
-  return promised == ballot_ && Ready(log) && HasQuorum(log.members(), confirms);
+  return promised == ballot_ && Ready(log) &&
+         IsQuorumWithLeader(log.members(), ballot_, node, incarnation);
 }
 
 }  // namespace cairn::paxos

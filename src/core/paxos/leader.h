@@ -3,11 +3,13 @@
 // what is decided (R5) and whether reads may be answered (R9).
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/common/ballot.h"
 #include "core/paxos/log.h"
+#include "core/paxos/message.h"
 
 namespace cairn::paxos {
 
@@ -29,7 +31,15 @@ class Leader {
   /// durably, whether it counts or not.
   [[nodiscard]] Slot Tally(const Log& log) const;
 
-  /// Whether all that it adopted is decided: then every answered write is decided, too (R9).
+  /// R5: the slot up to which the node may be told of this leader's own vote, so that it decides by
+  /// itself; 0 if there is nothing new to tell. From now on, reads take that slot into account.
+  [[nodiscard]] Slot Announce(NodeId node, const Log& log);
+  /// Whether the node may know more as decided than this leader does.
+  [[nodiscard]] bool MayBeAhead(NodeId node, const Log& log) const;
+  /// R9: the greatest slot that any node may know as decided in this ballot.
+  [[nodiscard]] Slot ReadPoint(const Log& log) const;
+
+  /// Whether all that it adopted is decided, and so every write that an older leader answered (R9).
   [[nodiscard]] bool Ready(const Log& log) const { return log.decided() >= adopted_tip_; }
 
   /// Whether all that it adopted is decided and applied.
@@ -42,8 +52,10 @@ class Leader {
   std::uint64_t StartProbe();
   [[nodiscard]] bool ProbeUnderWay() const { return !probe_acks_.empty(); }
   [[nodiscard]] std::uint64_t probe() const { return probe_; }
-  /// True if this answer completes the round that is under way, by the voters that are decided now.
-  bool OnProbeAck(NodeId node, Incarnation incarnation, std::uint64_t number, const Log& log);
+  void OnProbeAck(NodeId node, Incarnation incarnation, const ProbeAck& ack, const Log& log);
+  /// Ends the round if the voters that are decided now have confirmed it, and no node can have been
+  /// ahead of `log` when it began. Returns a slot that its reads must wait for.
+  [[nodiscard]] std::optional<Slot> TryEndProbe(const Log& log);
   /// Whether a read from that node needs no round: the node had still promised this ballot after the read
   /// arrived, and the node and this leader are a quorum.
   [[nodiscard]] bool IsConfirmedBy(NodeId node, Incarnation incarnation, const Ballot& promised,
@@ -54,6 +66,9 @@ class Leader {
   Slot adopted_tip_;
   // For the old and the new incarnation of a node: the log says which one counts.
   std::map<NodeId, std::map<Incarnation, Slot>> accepted_;
+  std::map<NodeId, Slot> announced_;
+  // By node: when the round began, the node had decided no later slot by itself.
+  std::map<NodeId, Slot> probe_bounds_;
   std::uint64_t probe_ = 0;
   std::set<std::pair<NodeId, Incarnation>> probe_acks_;  // empty: no round under way
 };

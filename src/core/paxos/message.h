@@ -10,6 +10,7 @@
 //   AcceptSync  leader -> follower    phase 2a of the adopted log: make your log this (R3)
 //   Accept    leader -> follower      phase 2a of one block more (R4)
 //   Accepted  follower -> leader      phase 2b: my log is yours up to `tip` (R4, R5)
+//             leader -> follower      my own disk has the log up to `tip` (R5)
 //   Behind    follower -> leader      I can't accept that; bring me up from here (R4)
 //   Fetch     node -> any             give me the decided blocks of these slots
 //   Blocks    any -> node             decided blocks, in order
@@ -164,6 +165,7 @@ struct Probe {
 struct ProbeAck {
   Ballot ballot;
   std::uint64_t number = 0;
+  Slot durable_tip = 0;  ///< The sender's disk has no later block; 0: not given.
 };
 
 struct TakeOver {

@@ -4,7 +4,9 @@
 
 #include <cstddef>
 
+#include "base/common/ballot.h"
 #include "base/common/members.h"
+#include "core/paxos/log.h"
 
 namespace cairn::paxos {
 
@@ -25,6 +27,21 @@ template <typename Counts>
 template <typename Counts>
 [[nodiscard]] bool HasQuorum(const Members& members, const Counts& counts) {
   return CountVoters(members, counts) >= QuorumSize(members);
+}
+
+[[nodiscard]] inline bool IsQuorumWithLeader(const Members& members, const Ballot& ballot,
+                                             NodeId node, Incarnation incarnation) {
+  return HasQuorum(members, [&](const Member& voter) {
+    return (voter.id == node && voter.incarnation == incarnation) ||
+           (voter.id == ballot.node && voter.incarnation == ballot.incarnation);
+  });
+}
+
+/// R5: whether the votes of this node and of the ballot's leader decide the log's undecided blocks.
+[[nodiscard]] inline bool DecidesWithLeader(const Log& log, const Ballot& ballot, NodeId node,
+                                            Incarnation incarnation) {
+  return log.decided() > 0 && !log.HasUndecidedChange() &&
+         IsQuorumWithLeader(log.members(), ballot, node, incarnation);
 }
 
 }  // namespace cairn::paxos

@@ -25,6 +25,10 @@
 //     disk has it. All earlier blocks are then decided too. A decided block never changes. A peer
 //     with a different decided block belongs to another cluster (a copy, or one that `cairn
 //     recover` left behind), and its messages are rejected.
+//     Any node that knows those votes knows the decision. So after its own sync, a leader announces
+//     its vote to the followers that have forwarded writes. A follower that forms a quorum with the
+//     leader decides what both disks have, unless an undecided block names members. An Accept is no
+//     such vote, because it leaves before the leader's sync.
 // R6  Nothing leaves a node before the state that it depends on is durable (core/engine/turn.h). A
 //     node applies a block only when the block is on its own disk.
 // R7  The chain determines which incarnation of a node counts. Block 1 names every node's
@@ -39,6 +43,8 @@
 // R9  A read is answered when everything that the leader adopted is decided, and a quorum has
 //     confirmed, after the read arrived, that the leader's ballot is the greatest it has promised
 //     (leader.h). A follower that forwards a read confirms in the same message.
+//     The read also waits until every slot is decided that the leader had announced (R5) before the
+//     read arrived, unless the follower that was told reports afterwards that its disk lacks it.
 // R10 Each request is applied once (core/kv/sessions.h).
 // R11 The state depends only on the blocks. In particular, time enters it only through blocks.
 // R12 The chain determines the members (base/common/members.h). C(s) is the set of voters, each as
@@ -68,6 +74,13 @@
 // installs the whole log in one durable step, so a log is never partly in one ballot and partly in
 // another; a tip alone (a longer log of an older ballot) proves nothing. Blocks learned as decided
 // replace only undecided blocks, and never raise the accepted ballot.
+//
+// Why a read sees every answered write. Let a node have answered the write of block s, decided in
+// ballot b, before the read arrived at the leader of ballot c. If b > c, a quorum had promised b, so
+// none confirms c. If b < c, the adopted log holds s by the argument above, which needs only the
+// votes and not that any leader counted them. If b = c, either the leader counted the votes, or a
+// follower did. That follower had been told of a slot from s on, and its disk has had s ever since,
+// also across a restart. So nothing that it reports releases the read before s is decided.
 //
 // Why this holds while members change. Let t be the lowest decided slot that the adopted log lacks.
 // t is above the candidate's D, and the log holds t-1. So the candidate has a quorum of C(t-1),

@@ -257,10 +257,34 @@ void Replica::OnAccepted(NodeId from, Incarnation incarnation, const paxos::Acce
     core_.leader->OnAccepted(from, incarnation, accepted.tip);
     resends_.OnAccepted(from, accepted.tip);
     CountVotes();
+  } else if (!core_.leader && Owns(from, incarnation, accepted.ballot)) {
+    core_.acceptor.OnLeaderVote(accepted);
+    DecideWithLeader();
   }
 }
 
-void Replica::CountVotes() { core_.acceptor.Decide(core_.leader->Tally(core_.log())); }
+void Replica::CountVotes() {
+  core_.acceptor.Decide(core_.leader->Tally(core_.log()));
+  TryEndProbe();
+}
+
+void Replica::AnnounceVote() {
+  for (const NodeId node : awaiting_vote_) {
+    if (const Slot tip = core_.leader->Announce(node, core_.log()); tip != 0) {
+      core_.SendEarly(node, paxos::Accepted{core_.leader->ballot(), tip});
+    }
+  }
+  if (!requests_.HasQueuedWrites()) {
+    awaiting_vote_.clear();
+  }
+}
+
+void Replica::DecideWithLeader() {
+  if (!Doubted()) {
+    core_.acceptor.DecideWithLeader(core_.options.self, core_.options.incarnation,
+                                    {durable_.accepted, durable_.tip});
+  }
+}
 
 void Replica::OnBehind(NodeId from, Incarnation /*incarnation*/, const paxos::Behind& behind) {
   if (!core_.leader || behind.ballot != core_.leader->ballot()) {
@@ -435,8 +459,7 @@ void Replica::AskAll() {
   if (core_.leader->ProbeUnderWay() && core_.leader->probe() == probe_at_tick_) {
     SpreadProbe();  // retransmission: the last one may have been lost
     // The answers so far may be a quorum now, because a voter has gone.
-    OnProbeAck(core_.options.self, core_.options.incarnation,
-               {core_.leader->ballot(), probe_at_tick_});
+    TryEndProbe();
   }
   probe_at_tick_ = core_.leader->probe();
 }
@@ -444,7 +467,8 @@ void Replica::AskAll() {
 void Replica::SpreadProbe() {
   const bool few = requests_.reads().size() <= kFewRequests;
   for (const NodeId node : core_.election.peers()) {
-    if (core_.election.Heard(node, core_.now) && (!few || probe_quorum_.ShouldAsk(node))) {
+    if (core_.election.Heard(node, core_.now) &&
+        (!few || probe_quorum_.ShouldAsk(node) || core_.leader->MayBeAhead(node, core_.log()))) {
       core_.SendEarly(
           node, paxos::Probe{core_.leader->ballot(), core_.leader->probe(), requests_.renewed()});
     }
@@ -494,7 +518,7 @@ void Replica::OnProbe(NodeId from, Incarnation incarnation, const paxos::Probe& 
   if (Owns(from, incarnation, probe.ballot) && probe.ballot == core_.acceptor.promised() &&
       MayConfirmReads()) {
     requests_.lease_times().Vouch(probe.renewed);
-    core_.SendAheadOfBlocks(from, paxos::ProbeAck{probe.ballot, probe.number});
+    core_.SendAheadOfBlocks(from, paxos::ProbeAck{probe.ballot, probe.number, durable_.tip});
   } else {
     core_.refusal = api::Refusal::kOtherBallot;
   }
@@ -505,11 +529,16 @@ void Replica::OnProbeAck(NodeId from, Incarnation incarnation, const paxos::Prob
       ack.number != core_.leader->probe()) {
     return;
   }
-  if (from != core_.options.self && core_.members().IsVoter(from, incarnation)) {
+  if (core_.members().IsVoter(from, incarnation)) {
     probe_quorum_.OnAnswer(from);
   }
-  if (core_.leader->OnProbeAck(from, incarnation, ack.number, core_.log())) {
-    requests_.reads().EndRound();
+  core_.leader->OnProbeAck(from, incarnation, ack, core_.log());
+  TryEndProbe();
+}
+
+void Replica::TryEndProbe() {
+  if (const std::optional<Slot> slot = core_.leader->TryEndProbe(core_.log())) {
+    requests_.reads().EndRound(*slot);
   }
 }
 

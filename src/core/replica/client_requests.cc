@@ -213,7 +213,7 @@ void ClientRequests::OnForwardRead(NodeId from, Incarnation incarnation,
   } else if (!forward.lease && !forward.manage && core_.IsFormed() &&
              core_.leader->IsConfirmedBy(from, incarnation, forward.promised, core_.log())) {
     reads_.AddConfirmed({origin, forward.key, core_.now, {}, forward.author},
-                        core_.log().decided());
+                        core_.leader->ReadPoint(core_.log()));
   } else {
     reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author, forward.manage});
   }
@@ -274,6 +274,14 @@ std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
 
 void ClientRequests::OnApplied(const Block& block, const std::vector<kv::Outcome>& outcomes) {
   CAIRN_CHECK(outcomes.size() == block.requests.size(), "each request has an outcome");
+  for (std::size_t i = 0; !core_.leader && i < outcomes.size(); ++i) {
+    // A refusal may not be final, so it is left to the leader.
+    const Code code = outcomes[i].code;
+    if (const std::optional<Token> token = waiting_.FindForwarded(block.requests[i]);
+        token && (code == Code::kOk || code == Code::kConditionFailed || code == Code::kNotFound)) {
+      OnForwardAnswer({*token, OutcomeAnswer(block.requests[i], outcomes[i])});
+    }
+  }
   for (std::size_t i = 0; core_.leader && i < outcomes.size(); ++i) {
     const ClientId client = block.requests[i].client;
     const Sequence sequence = block.requests[i].sequence;

@@ -75,7 +75,8 @@ class ClientRequests {
   std::vector<Request> TakeBatch(Slot slot);
   /// Returns the number of unanswered writes at the leader.
   [[nodiscard]] std::size_t open_writes() const { return proposals_.size(); }
-  /// Answers the block's requests if this node leads. Requires: one outcome per request.
+  /// Answers the block's requests: all of them at the leader, and elsewhere those of this node's
+  /// clients. Requires: one outcome per request.
   void OnApplied(const Block& block, const std::vector<kv::Outcome>& outcomes);
 
   [[nodiscard]] Reads& reads() { return reads_; }

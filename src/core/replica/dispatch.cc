@@ -53,6 +53,7 @@ void Replica::Dispatch(const Inbound& inbound) {
           },
           [&](const ForwardWrite& message) {
             forwarded_at_[from] = core_.now;
+            awaiting_vote_.insert(from);
             requests_.OnForwardWrite(from, message);
           },
           [&](const ForwardRead& message) { requests_.OnForwardRead(from, incarnation, message); },

@@ -68,6 +68,9 @@ void Replica::Tick(Micros now, Micros wall) {
   if (core_.leader) {
     AskAll();
     KeepLeading();
+    // A round can show that no follower has the undecided block for which these reads wait.
+    const Micros patience = 2 * core_.QuorumRttAtLeast(core_.options.timing.heartbeat);
+    requests_.reads().Unconfirm(core_.log().decided(), core_.now - std::min(core_.now, patience));
     if (StuckOnFullDisks()) {
       requests_.RefuseReadsOnFullDisks();
     }
@@ -145,6 +148,7 @@ Effects Replica::TakeEffects() {
   SealBlocks();
   StartProbe();
   TellWatched();
+  TellAllAfterPause();
   if (writing_since_) {
     CAIRN_CHECK(core_.acceptor.only_appended(), "R6: only new blocks collect during a commit");
     Effects effects = std::exchange(core_.effects, {});
@@ -211,7 +215,10 @@ void Replica::OnDurable(Effects* effects) {
   if (core_.leader) {
     core_.leader->OnAccepted(core_.options.self, core_.options.incarnation, durable_.tip);
     CountVotes();
+    AnnounceVote();
     TellWatched();
+  } else {
+    DecideWithLeader();
   }
   if (candidate_ && !candidate_->HasPromised(core_.options.self)) {
     const paxos::Log& log = core_.log();

@@ -33,6 +33,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -200,6 +201,10 @@ class Replica {
   }
   /// Whether the leader waits for more requests: it will have work within a millisecond.
   [[nodiscard]] bool IsBatching() const;
+  /// Whether the leader will have work within a millisecond, unless another write arrives.
+  [[nodiscard]] bool AwaitsPause() const {
+    return core_.leader && pause_at_ && core_.now < *pause_at_;
+  }
 
   [[nodiscard]] api::ReplicaStatus Report() const;
   /// It copies the table: call it for a status, not in each turn.
@@ -311,6 +316,10 @@ class Replica {
   void ExtendForCluster(Request request);
   bool NoteRound(const Ballot& ballot);
   void CountVotes();
+  /// R5: tells the followers whose clients wait for a write what this leader's own disk has.
+  void AnnounceVote();
+  void DecideWithLeader();
+  void TryEndProbe();
 
   // Calls of admins, and handing over (manage.cc).
   /// Called in each turn of a leader for each open call, once a quorum has confirmed the leader and
@@ -337,6 +346,9 @@ class Replica {
   [[nodiscard]] bool IsWatched(NodeId node) const;
   /// Tells watched followers what is decided, unless the next block or decision does so in a moment.
   void TellWatched();
+  /// Sends all followers the blocks and the decision that they lack, once writes have paused.
+  void TellAllAfterPause();
+  void TellDecided(bool to_watched);
   void StartProbe();
   /// Applies as many decided blocks as fit into a turn. It stops where the state is to be captured.
   void ApplyDecided(Effects* effects);
@@ -379,6 +391,8 @@ class Replica {
   std::uint64_t probe_at_tick_ = 0;        // the number of the probe round at the last tick
   std::map<NodeId, Slot> sent_;            // a leader's: the last slot sent to each follower
   std::map<NodeId, Micros> forwarded_at_;  // when each follower last forwarded a write
+  std::set<NodeId> awaiting_vote_;  // followers whose forwarded writes may not be durable yet
+  std::optional<Micros> pause_at_;  // when writes count as paused after the last decision
   std::uint64_t greatest_round_;
   NodeId ack_to_ = 0;  // the leader that gets an Accepted once the write is durable
   Leadership leadership_;

@@ -70,6 +70,13 @@ bool Waiting::JoinEqualWrite(Token token) {
   return true;
 }
 
+std::optional<Token> Waiting::FindForwarded(const Request& request) const {
+  const auto found = forwarded_.find({request.client, request.sequence});
+  return found != forwarded_.end() && requests_.at(found->second.sent).request == request
+             ? std::optional(found->second.sent)
+             : std::nullopt;
+}
+
 std::set<Token> Waiting::RepeatsOf(Token token) const {
   const Request& request = requests_.at(token).request;
   const auto found = forwarded_.find({request.client, request.sequence});
@@ -251,9 +258,9 @@ void Reads::Add(Pending read) {
   }
 }
 
-void Reads::AddConfirmed(Pending read, Slot decided) {
+void Reads::AddConfirmed(Pending read, Slot slot) {
   load_.Add(read.author, SizeOf(read));
-  read.slot = decided;
+  read.slot = slot;
   confirmed_[read.origin.node].push_back(std::move(read));
 }
 
@@ -277,12 +284,22 @@ void Reads::BeginRound(Slot decided) {
   round_slot_ = decided;
 }
 
-void Reads::EndRound() {
+void Reads::EndRound(Slot slot) {
   for (Pending& read : in_round_) {
-    read.slot = round_slot_;
+    read.slot = std::max(round_slot_, slot);
     confirmed_[read.origin.node].push_back(std::move(read));
   }
   in_round_.clear();
+}
+
+void Reads::Unconfirm(Slot decided, Micros oldest) {
+  for (auto& [node, reads] : confirmed_) {
+    for (; !reads.empty() && reads.front().slot > decided && reads.front().since < oldest;
+         reads.pop_front()) {
+      waiting_.push_back(std::move(reads.front()));
+    }
+  }
+  std::erase_if(confirmed_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 NodeId Reads::NextReady(Slot applied, const Open& open) const {

@@ -57,6 +57,8 @@ class Waiting {
   /// Call it after HandTo for a write that goes to another node. Returns true if an equal write is on its way
   /// there already. This one then need not be sent: it shares that answer, or is parked again if none comes.
   [[nodiscard]] bool JoinEqualWrite(Token token);
+  /// Returns the token under which exactly this write is on its way to the leader, if it is.
+  [[nodiscard]] std::optional<Token> FindForwarded(const Request& request) const;
   /// The writes that share the answer of this one. They must be answered first. Requires: it waits.
   [[nodiscard]] std::set<Token> RepeatsOf(Token token) const;
   /// The node that it was forwarded to did nothing with it. Requires: it waits.
@@ -164,8 +166,8 @@ class Reads {
   using Open = std::function<bool(NodeId)>;
 
   void Add(Pending read);
-  /// Adds a read that needs no round. It reads at slot `decided` or later.
-  void AddConfirmed(Pending read, Slot decided);
+  /// Adds a read that needs no round. It reads at `slot` or later.
+  void AddConfirmed(Pending read, Slot slot);
   /// Whether calls about leases may join a round. They wait until a leader knows the leases' ages.
   void AdmitLeases(bool admitted) { admits_leases_ = admitted; }
   /// Whether a round would have reads.
@@ -179,8 +181,10 @@ class Reads {
   /// kMaxRenewalsPerProbe calls about leases at most. Requires: no read is in a round.
   void BeginRound(Slot decided);
   [[nodiscard]] std::vector<Pending>& in_round() { return in_round_; }
-  /// The round is confirmed.
-  void EndRound();
+  /// The round is confirmed. Its reads also wait for `slot`.
+  void EndRound(Slot slot = 0);
+  /// Makes the confirmed reads from before `oldest` wait for a round, if their slot is not decided.
+  void Unconfirm(Slot decided, Micros oldest);
   /// Takes a confirmed read whose slot `applied` has reached. The open nodes take turns.
   std::optional<Pending> TakeReady(Slot applied, const Open& open);
   /// Whether TakeReady has one.

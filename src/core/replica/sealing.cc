@@ -10,6 +10,12 @@
 #include "core/replica/upgrade.h"
 
 namespace cairn::replica {
+namespace {
+
+/// A nearby client that waits for each answer sends its next write sooner.
+constexpr Micros kWritePause = 1'000;
+
+}  // namespace
 
 BlockPtr Replica::Seal(std::vector<Request> requests) {
   const paxos::Log& log = core_.log();
@@ -69,10 +75,27 @@ void Replica::TellWatched() {
     return;
   }
   told_decided_ = log.decided();
+  pause_at_ = core_.now + kWritePause;
+  TellDecided(/*to_watched=*/true);
+}
+
+void Replica::TellAllAfterPause() {
+  if (!pause_at_ || core_.now < *pause_at_) {
+    return;
+  }
+  pause_at_.reset();
+  if (core_.leader && core_.log().tip() == core_.log().decided() && !core_.acceptor.changed() &&
+      beat_decided_ < core_.log().decided()) {
+    AskAll();
+    TellDecided(/*to_watched=*/false);
+  }
+}
+
+void Replica::TellDecided(bool to_watched) {
   paxos::Heartbeat beat = Beat();
   beat.behind_blocks = true;  // The follower must receive the blocks first.
   for (const NodeId node : core_.election.peers()) {
-    if (IsWatched(node) && core_.election.Heard(node, core_.now)) {
+    if (IsWatched(node) == to_watched && core_.election.Heard(node, core_.now)) {
       core_.SendEarly(node, beat);
     }
   }
@@ -117,13 +140,9 @@ void Replica::StartProbe() {
     return;
   }
   requests_.BeginRound();
-  const std::uint64_t number = core_.leader->StartProbe();
+  core_.leader->StartProbe();
   SpreadProbe();
-  // A single voter is its own quorum.
-  if (core_.leader->OnProbeAck(core_.options.self, core_.options.incarnation, number,
-                               core_.log())) {
-    reads.EndRound();
-  }
+  TryEndProbe();  // A single voter is its own quorum.
 }
 
 }  // namespace cairn::replica

@@ -145,7 +145,9 @@ paxos::Probe Take(const wire::Probe& from, FieldCheck& check) {
 }
 
 paxos::ProbeAck Take(const wire::ProbeAck& from, FieldCheck& check) {
-  return {.ballot = CheckedBallotNotNone(from.ballot(), check), .number = from.number()};
+  return {.ballot = CheckedBallotNotNone(from.ballot(), check),
+          .number = from.number(),
+          .durable_tip = CheckedSlot(from.durable_tip(), check)};
 }
 
 paxos::TakeOver Take(const wire::TakeOver& from, FieldCheck& check) {

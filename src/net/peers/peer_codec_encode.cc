@@ -166,6 +166,7 @@ void Put(const paxos::Probe& from, PeerMessage& message, BlockLoan& /*loan*/) {
 void Put(const paxos::ProbeAck& from, PeerMessage& message, BlockLoan& /*loan*/) {
   wire::ProbeAck* to = message.mutable_probe_ack();
   Fill(from.ballot, to->mutable_ballot());
+  to->set_durable_tip(from.durable_tip);
   to->set_number(from.number);
 }
 

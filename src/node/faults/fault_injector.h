@@ -56,6 +56,13 @@ class FaultInjector {
 
   /// Returns whether messages are queued here, or a delay or hold is active.
   [[nodiscard]] bool is_delaying() const { return !delayer_.IsIdle(); }
+  /// Returns whether a follower must ignore the message. With its leader's vote (R5), it would count
+  /// its own vote, which it holds back.
+  [[nodiscard]] bool Ignores(const replica::Inbound& inbound) const {
+    const auto* const vote = std::get_if<paxos::Accepted>(&inbound.message);
+    return vote != nullptr && vote->ballot.node == inbound.from &&
+           delayer_.holds().contains(HeldKind::kAccepted);
+  }
   /// Returns whether the node serves only its console, calls about itself, and fault commands.
   [[nodiscard]] bool paused() const { return paused_; }
   [[nodiscard]] bool slow_disk() const { return slow_disk_ms_ > 0; }

@@ -32,7 +32,8 @@ bool MessageDelayer::IsIdle() const {
 }
 
 void MessageDelayer::Add(StampedMessage stamped, Micros now) {
-  Queue& queue = MustHold(&stamped.message.message) ? held_ : queues_[stamped.message.to];
+  Queue& queue =
+      MustHold(stamped.message.to, &stamped.message.message) ? held_ : queues_[stamped.message.to];
   Append(&queue, {now, std::move(stamped)});
 }
 
@@ -64,17 +65,17 @@ StampedMessage MessageDelayer::PopFront(Queue* queue) {
   return stamped;
 }
 
-bool MessageDelayer::MustHold(replica::Message* message) {
+bool MessageDelayer::MustHold(NodeId to, replica::Message* message) {
   return (holds_.contains(HeldKind::kAccepted) &&
           std::holds_alternative<paxos::Accepted>(*message)) ||
          (holds_.contains(HeldKind::kPromise) &&
           std::holds_alternative<paxos::Promise>(*message)) ||
-         (holds_.contains(HeldKind::kDecided) && HoldDecided(message));
+         (holds_.contains(HeldKind::kDecided) && HoldDecided(to, message));
 }
 
-bool MessageDelayer::HoldDecided(replica::Message* message) {
+bool MessageDelayer::HoldDecided(NodeId to, replica::Message* message) {
   return std::visit(
-      [this](auto& body) {
+      [this, to](auto& body) {
         using Body = std::decay_t<decltype(body)>;
         // A Promise stays unchanged, because its receiver must learn what may have been decided.
         if constexpr (std::is_same_v<Body, paxos::Heartbeat> ||
@@ -84,6 +85,9 @@ bool MessageDelayer::HoldDecided(replica::Message* message) {
           const Slot lowest = body.decided - std::min(body.decided, kMaxHeldDecisions);
           decided_ = std::max(decided_.value_or(body.decided), lowest);
           body.decided = std::min(body.decided, *decided_);
+        }
+        if constexpr (std::is_same_v<Body, paxos::Accepted>) {
+          return body.ballot.node != to;  // With its leader's vote, a follower could decide.
         }
         if constexpr (std::is_same_v<Body, paxos::Blocks>) {
           return !body.blocks.empty() && body.blocks.back()->slot() > *decided_;

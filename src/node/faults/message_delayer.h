@@ -6,7 +6,7 @@
 // - A delay makes every message to one peer wait for a fixed time.
 // - A hold makes each Accepted, each Promise, or each decision wait until Release. A decision is a
 //   slot number in several kinds of message. These are sent with the number frozen, but decided
-//   blocks above it wait.
+//   blocks above it wait, and so does a leader's own vote (R5).
 //
 // All queues are bounded. A full queue drops its oldest message, as a network might.
 
@@ -71,8 +71,8 @@ class MessageDelayer {
   void Append(Queue* queue, Entry entry);
   static StampedMessage PopFront(Queue* queue);
   /// Lowers the message's decided slot to the held one. Returns true if the message must be held.
-  bool HoldDecided(replica::Message* message);
-  [[nodiscard]] bool MustHold(replica::Message* message);
+  bool HoldDecided(NodeId to, replica::Message* message);
+  [[nodiscard]] bool MustHold(NodeId to, replica::Message* message);
 
   std::map<NodeId, Micros> delays_;
   std::set<HeldKind> holds_;

@@ -22,6 +22,12 @@ std::vector<BlockPtr> ChainOfFive(Slot tip) {
 }
 
 // R5: a block is decided when a quorum has it.
+/// Returns whether the answer ends the round.
+bool Confirms(Leader& leader, NodeId node, Incarnation life, std::uint64_t round, const Log& log) {
+  leader.OnProbeAck(node, life, {leader.ballot(), round}, log);
+  return leader.TryEndProbe(log).has_value();
+}
+
 TEST(LeaderTest, ABlockIsDecidedByAMajority) {
   const Log log = LogOf(ChainOfFive(4), 1);
   Leader leader = LeaderOf();
@@ -125,9 +131,9 @@ TEST(LeaderTest, ALearnerAndAStrangerCountNowhere) {
   Accepts(leader, {1, 4, 5}, 3);
   EXPECT_EQ(leader.Tally(log), 2U);
   const std::uint64_t round = leader.StartProbe();
-  EXPECT_FALSE(leader.OnProbeAck(4, LifeOf(4), round, log));
-  EXPECT_FALSE(leader.OnProbeAck(5, LifeOf(5), round, log));
-  EXPECT_TRUE(leader.OnProbeAck(2, LifeOf(2), round, log));
+  EXPECT_FALSE(Confirms(leader, 4, LifeOf(4), round, log));
+  EXPECT_FALSE(Confirms(leader, 5, LifeOf(5), round, log));
+  EXPECT_TRUE(Confirms(leader, 2, LifeOf(2), round, log));
 }
 
 // R12: the old voters decide a change, and the new ones what follows it.
@@ -165,22 +171,22 @@ TEST(LeaderTest, AMajorityConfirmsARoundOfReads) {
   const Log log = LogOf(ChainOfFive(2), 2);
   Leader leader = LeaderOf();
   const std::uint64_t round = leader.StartProbe();
-  EXPECT_FALSE(leader.OnProbeAck(2, LifeOf(2), round, log));
-  EXPECT_FALSE(leader.OnProbeAck(2, LifeOf(2), round, log));  // the same node again
-  EXPECT_TRUE(leader.OnProbeAck(3, LifeOf(3), round, log));
+  EXPECT_FALSE(Confirms(leader, 2, LifeOf(2), round, log));
+  EXPECT_FALSE(Confirms(leader, 2, LifeOf(2), round, log));  // the same node again
+  EXPECT_TRUE(Confirms(leader, 3, LifeOf(3), round, log));
   EXPECT_FALSE(leader.ProbeUnderWay());
-  EXPECT_FALSE(leader.OnProbeAck(4, LifeOf(4), round, log));  // the round is over
+  EXPECT_FALSE(Confirms(leader, 4, LifeOf(4), round, log));  // the round is over
 }
 
 TEST(LeaderTest, TheWordOfAnEarlierRoundConfirmsNothing) {
   const Log log = LogOf(ChainOfFive(2), 2);
   Leader leader = LeaderOf();
   const std::uint64_t first = leader.StartProbe();
-  EXPECT_FALSE(leader.OnProbeAck(2, LifeOf(2), first, log));
-  EXPECT_TRUE(leader.OnProbeAck(3, LifeOf(3), first, log));
+  EXPECT_FALSE(Confirms(leader, 2, LifeOf(2), first, log));
+  EXPECT_TRUE(Confirms(leader, 3, LifeOf(3), first, log));
   const std::uint64_t second = leader.StartProbe();
-  EXPECT_FALSE(leader.OnProbeAck(4, LifeOf(4), first, log));
-  EXPECT_FALSE(leader.OnProbeAck(5, LifeOf(5), first, log));
+  EXPECT_FALSE(Confirms(leader, 4, LifeOf(4), first, log));
+  EXPECT_FALSE(Confirms(leader, 5, LifeOf(5), first, log));
   EXPECT_TRUE(leader.ProbeUnderWay());
   EXPECT_NE(first, second);
 }
@@ -190,7 +196,7 @@ TEST(LeaderTest, TheWordOfAnOldIncarnationConfirmsNothing) {
   const Log log = LogOf(Chain(2), 2);
   Leader leader = LeaderOf();
   const std::uint64_t round = leader.StartProbe();
-  EXPECT_FALSE(leader.OnProbeAck(2, LifeOf(2) + 1, round, log));
+  EXPECT_FALSE(Confirms(leader, 2, LifeOf(2) + 1, round, log));
   EXPECT_TRUE(leader.ProbeUnderWay());
 }
 
