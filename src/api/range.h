@@ -1,8 +1,11 @@
 #pragma once
 // Defines the entries of the store, and the call and the reply that read a range of them.
 
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/common/types.h"
@@ -21,6 +24,8 @@ struct Entry {
   // Set only for past versions and for changes.
   Micros time = 0;     ///< The time of the block.
   Author author = {};  ///< The author of the write.
+  /// With RangeCall::may_omit_values: the size of the value, if `value` lacks it.
+  std::size_t omitted_bytes = 0;
 
   /// Returns true if this version or change is a delete.
   [[nodiscard]] bool deleted() const { return version == 0; }
@@ -46,6 +51,18 @@ struct RevisionFilter {
            created >= min_created && (max_created == 0 || created <= max_created);
   }
   friend bool operator==(const RevisionFilter&, const RevisionFilter&) = default;
+};
+
+/// Selects the changes for a call that serves many watches. The selection may change at any time.
+class ChangeSelector {
+ public:
+  virtual ~ChangeSelector() = default;
+
+  /// Precedes all questions about the changes up to `revision`.
+  virtual void BeginRead(Revision revision) = 0;
+  [[nodiscard]] virtual bool WantsChange(std::string_view key) const = 0;
+  [[nodiscard]] virtual bool WantsPrevious(std::string_view key) const = 0;
+  [[nodiscard]] virtual std::size_t CountWatches() const = 0;
 };
 
 /// Reads the keys in [from, to), in byte order. A reply holds one part of the range, read at a
@@ -77,9 +94,18 @@ struct RangeCall {
   /// kPresent: an encoded read-only transaction, which the node runs instead of reading the range.
   /// The reply is an Answer, as for a write.
   std::string transaction = {};
+
+  // Only the node's own ports can set the remaining fields; the client protocol lacks them.
   /// kAt: reads only these keys of the range, in this order. RangePart::count is the number that
-  /// the reply covers. Only the node's own ports can set this field; the client protocol lacks it.
+  /// the reply covers.
   std::vector<std::string> keys = {};
+  /// kPresent and kAt: the node may replace any value with Entry::omitted_bytes.
+  bool may_omit_values = false;
+  /// kChanges: narrows the range and `with_previous`. Such a call waits only for new changes. It
+  /// fails where another call would wait for the index, and if the store has since been restored.
+  std::shared_ptr<ChangeSelector> selector = nullptr;
+  /// kChanges: any new revision ends the wait, even if none of its changes is selected.
+  bool reports_progress = false;
 };
 inline constexpr std::uint32_t kMaxWaitMs = 60'000;
 

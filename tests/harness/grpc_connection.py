@@ -1,6 +1,7 @@
 """gRPC calls on one HTTP/2 connection (RFC 9113), for tests that control how many calls are
 open and when their responses are read."""
 
+import collections
 import itertools
 import socket
 import struct
@@ -26,6 +27,27 @@ def field(number, value):
     return _varint(number << 3 | 2) + _varint(len(value)) + value
 
 
+def fields_of(message):
+    """Decodes a Protobuf message of integers and bytes. Returns a list of values by number."""
+    position, fields = 0, collections.defaultdict(list)
+
+    def varint():
+        nonlocal position
+        number = 0
+        for shift in itertools.count(0, 7):
+            position += 1
+            number |= (message[position - 1] & 127) << shift
+            if message[position - 1] < 128:
+                return number
+
+    while position < len(message):
+        tag, value = varint(), varint()
+        if tag & 7 == 2:
+            value, position = message[position:position + value], position + value
+        fields[tag >> 3].append(value)
+    return fields
+
+
 def _frame(kind, flags, stream, payload=b""):
     return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload
 
@@ -42,19 +64,23 @@ class GrpcConnection:
     def close(self):
         self._socket.close()
 
-    def send(self, method, *requests, service="KV"):
+    def send(self, method, *requests, service="KV", is_last=True):
         """Starts a call of etcd's API and returns its stream. Its requests must fit into one frame,
-        and those of all calls together into the server's window."""
+        and those of all calls together into the server's window. Unless `is_last`, `send_more` may
+        follow."""
         fields = {b":method": b"POST", b":scheme": b"http", b":authority": b"localhost",
                   b":path": f"/etcdserverpb.{service}/{method}".encode(),
                   b"content-type": b"application/grpc"}
         head = b"".join(b"\0%c%s%c%s" % (len(name), name, len(value), value)
                         for name, value in fields.items())
-        body = b"".join(struct.pack(">BI", 0, len(request)) + request for request in requests)
         stream = next(self._streams)
-        self._socket.sendall(_frame(_HEADERS, _END_HEADERS, stream, head)
-                             + _frame(_DATA, _END_STREAM, stream, body))
+        self._socket.sendall(_frame(_HEADERS, _END_HEADERS, stream, head))
+        self.send_more(stream, *requests, is_last=is_last)
         return stream
+
+    def send_more(self, stream, *requests, is_last=False):
+        body = b"".join(struct.pack(">BI", 0, len(request)) + request for request in requests)
+        self._socket.sendall(_frame(_DATA, _END_STREAM if is_last else 0, stream, body))
 
     def cancel(self, stream):
         self._socket.sendall(_frame(_RST_STREAM, 0, stream, struct.pack(">I", _CANCEL)))

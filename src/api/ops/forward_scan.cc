@@ -66,9 +66,11 @@ void ForwardScan::RequestPart() {
                       .is_continuation = current.is_continuation,
                       .lease = current.lease};
   call.keys_only = call.keys_only && !call.count_only;
-  // Unless `starts_` needs the part boundaries, the node may count large values without reading
-  // them.
-  call.counts_rest = call.count_only && starts_ == nullptr;
+  call.may_omit_values = may_omit_values_ && !call.keys_only;
+  // Unless `starts_` needs the part boundaries, values that are not sent need not end a part.
+  const bool lists_keys = (call.keys_only || call.may_omit_values) && shape().limit == 0 &&
+                          current.to != api::KeyAfter(current.from);
+  call.counts_rest = (call.count_only || lists_keys) && starts_ == nullptr;
   if (!filters_locally_ && !call.count_only) {
     call.filter = shape().filter;
     if (shape().limit != 0) {

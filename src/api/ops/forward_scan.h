@@ -17,8 +17,8 @@ class ForwardScan final : public ScanStrategy {
   ForwardScan(ScanQuery query, const Timeouts& timeouts,
               std::vector<std::string>* starts = nullptr);
 
-  /// Requests all further parts without values.
-  void DropValues() { query().shape.keys_only = true; }
+  /// Lets all further parts omit values (api::RangeCall::may_omit_values).
+  void AllowOmittedValues() { may_omit_values_ = query().overlay == nullptr; }
 
  private:
   void Advance() override;
@@ -30,6 +30,7 @@ class ForwardScan final : public ScanStrategy {
 
   std::vector<std::string>* starts_;
   bool filters_locally_;  // The node sends all entries; the op filters, limits and counts.
+  bool may_omit_values_ = false;
   std::optional<Call> call_;
 };
 

@@ -33,7 +33,11 @@ bool Scan::IsAtLastOutput() const {
 
 void Scan::Restart() {
   Reset();
-  strategy_.reset();
+  if (strategy_ && strategy_->Rewind()) {
+    Await(strategy_.get());
+  } else {
+    strategy_.reset();
+  }
   revision_call_.reset();
   if (summary_.revision != 0) {
     query_.revision = summary_.revision;
@@ -42,6 +46,12 @@ void Scan::Restart() {
   summary_ = {.revision = summary_.revision,
               .current_revision = summary_.current_revision,
               .slot = summary_.slot};
+}
+
+void Scan::AllowBlankValues() {
+  if (strategy_) {
+    strategy_->AllowBlankValues();
+  }
 }
 
 void Scan::Advance() {

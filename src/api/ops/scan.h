@@ -24,6 +24,8 @@ class Scan final : public CompositeOp {
   /// Starts over, at the same revision if one was read. The entries and the summary will be the
   /// same, but may be split into outputs differently.
   void Restart();
+  /// Lets the outputs until Restart have blank values of the right sizes, if that saves reads.
+  void AllowBlankValues();
 
  private:
   void Advance() override;

@@ -42,6 +42,8 @@ struct ScanQuery {
   bool wants_current_revision = false;
   /// Limits the buffer of a sorted or reverse scan. A larger result takes further passes.
   std::size_t max_buffer_bytes = std::size_t{4} << 20;
+  /// If not null, a sorted scan borrows from this budget before it takes a further pass.
+  std::size_t* spare_buffer_bytes = nullptr;
   /// Changes to apply on top of the entries that are read (overlay.h).
   std::shared_ptr<const Overlay> overlay = {};
 };

@@ -14,6 +14,10 @@ class ScanStrategy : public CompositeOp {
       : CompositeOp(timeouts), query_(std::move(query)) {}
 
   [[nodiscard]] const ScanSummary& summary() const { return summary_; }
+  /// Starts the output over without reading the range again. Returns false if it can't.
+  [[nodiscard]] virtual bool Rewind() { return false; }
+  /// See Scan::AllowBlankValues. It holds until Rewind.
+  virtual void AllowBlankValues() {}
 
  protected:
   [[nodiscard]] ScanQuery& query() { return query_; }

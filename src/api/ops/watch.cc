@@ -117,10 +117,7 @@ void Watch::Deliver() {
   const std::vector<api::Entry>& changes = part_.entries;
   for (; ready_count_ < changes.size() && previous_bytes_ < kMaxRangeBytes; ++ready_count_) {
     const api::Entry& change = changes[ready_count_];
-    // If a transaction deletes its own put, the node reports that put as the previous version,
-    // although no revision ever had it. Read the real one.
-    if (query_.previous && change.version != 1 &&
-        part_.previous[ready_count_].revision == change.revision) {
+    if (query_.previous && IsOwnPut(change, part_.previous[ready_count_])) {
       return StartCall(Phase::kReadingPrevious, {.from = change.key,
                                                  .to = api::KeyAfter(change.key),
                                                  .keys_only = query_.keys_only,

@@ -38,6 +38,12 @@ struct WatchQuery {
   std::uint32_t wait_ms = 1000;
 };
 
+/// If a transaction deletes its own put, the node reports that put as the previous version, although
+/// no revision ever had it. The real one takes another read.
+[[nodiscard]] inline bool IsOwnPut(const api::Entry& change, const api::Entry& previous) {
+  return change.version != 1 && previous.revision == change.revision;
+}
+
 class Watch final : public CompositeOp {
  public:
   explicit Watch(WatchQuery query, const Timeouts& timeouts = {});
@@ -52,6 +58,8 @@ class Watch final : public CompositeOp {
 
   /// Resumes from a position that this watch had, even after its end. Abandons the call in flight.
   void Restart(WatchPosition position);
+  /// Sets WatchQuery::is_continuation.
+  void IgnoreCompactions() { query_.is_continuation = true; }
   /// Makes the next output come without waiting for changes. May abandon a call, so call Next.
   void RequestProgress();
 

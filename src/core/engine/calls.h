@@ -64,7 +64,7 @@ class Calls {
 
  private:
   /// An answer that waits until this node has applied its slot (InboundCall::awaits_apply). A
-  /// follower gets the leader's answer before it knows that the block is decided.
+  /// follower may get the leader's answer before it knows that the block is decided.
   struct HeldAnswer {
     ReturnAddress to;
     api::Answer answer;

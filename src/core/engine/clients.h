@@ -56,6 +56,8 @@ struct InboundCall {
   std::optional<Slot> read_point = std::nullopt;
   /// Set on a watch that has waited: the last revision of which the client has seen any change.
   std::optional<Revision> seen_by_client = std::nullopt;
+  /// Set on a watch that has waited: when its RangeCall::wait_ms is over.
+  std::optional<Micros> wait_deadline = std::nullopt;
   /// Set on a watch that has taken part in a shared scan (lagging_watches.h): the changes found.
   std::shared_ptr<CollectedChanges> collected = nullptr;
   /// Distinguishes client connections where `address` does not, so that they are served fairly.
@@ -64,6 +66,8 @@ struct InboundCall {
   [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
 };
 inline constexpr std::size_t kLargePartBytes = std::size_t{1} << 20;
+/// With InboundCall::takes_large_parts, a read-only transaction may return this much.
+inline constexpr std::size_t kLargeResultBytes = std::size_t{4} << 20;
 
 /// Each call gets exactly one reply.
 class Clients {
@@ -99,10 +103,6 @@ class Clients {
   /// a watch's progress. A call stays listed until it is answered. The engine polls in each turn
   /// while watches wait, and answers them as if `wait_ms` had passed. Other calls time out soon.
   virtual void ListInterrupted(std::vector<ReturnAddress>* /*calls*/) {}
-  /// Reports that no watch for which `is_waiting` holds has an unsent change up to `revision`. A
-  /// port that passes this on to its client need not interrupt the watch. Precedes ListInterrupted.
-  virtual void ReportIdleWatches(Revision /*revision*/,
-                                 const std::function<bool(const ReturnAddress&)>& /*is_waiting*/) {}
 };
 
 }  // namespace cairn::engine

@@ -10,7 +10,7 @@ kv::PartLimits RangeReplies::LimitsFor(const InboundCall& call) const {
   const auto& range = std::get<api::RangeCall>(call.body);
   kv::PartLimits limits = env_->sizes.part_limits;
   // Each part waits for a turn of the loop, so small parts fall behind busy writers.
-  if (call.takes_large_parts && (range.counts_rest || range.with_previous)) {
+  if (call.takes_large_parts && (range.counts_rest || range.with_previous || range.selector)) {
     limits.bytes = kLargePartBytes;
     limits.block_bytes = 2 * kLargePartBytes;
   }

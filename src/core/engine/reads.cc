@@ -122,13 +122,16 @@ std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_
 
 std::size_t Reads::ServeTransaction(InboundCall& call, NodeId leader) {
   bool is_truncated = false;
-  api::Answer answer = kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_truncated);
+  api::Answer answer =
+      kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_truncated,
+                          call.takes_large_parts ? kLargeResultBytes : kMaxTxnResultBytes);
+  const std::size_t bytes = std::max(answer.value.size(), kMaxTxnResultBytes);
   answer.leader = leader;
   env_->clients->Reply(call.address, std::move(answer));
   if (RangeOf(call).is_continuation && is_truncated) {
     PinPresent(/*is_evictable=*/true);  // The caller reads the missing entries from this state.
   }
-  return kMaxTxnResultBytes;
+  return bytes;
 }
 
 std::optional<api::RangePart> Reads::ReadRecent(const api::RangeCall& range,

@@ -1,18 +1,16 @@
 #pragma once
 // The watches that wait at a node for a change, indexed by key range, by deadline and by call.
-//
-// Adding or removing a watch takes O(log n) key comparisons, as does a search that finds nothing.
-// The keys of a watch are stored once, however the ranges overlap.
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "base/common/range_tree.h"
 #include "core/engine/clients.h"
 
 namespace cairn::engine {
@@ -21,8 +19,7 @@ class WaitingWatches {
  public:
   using CallList = std::vector<InboundCall>;
 
-  WaitingWatches();
-  ~WaitingWatches();
+  WaitingWatches() = default;
   WaitingWatches(const WaitingWatches&) = delete;
   WaitingWatches& operator=(const WaitingWatches&) = delete;
 
@@ -39,21 +36,21 @@ class WaitingWatches {
   /// Removes and returns all watches.
   [[nodiscard]] CallList TakeAll();
 
-  /// Returns whether TakeCall would find a watch.
-  [[nodiscard]] bool Has(const ReturnAddress& address) const;
+  /// Like size(), but a call with a selector counts as the watches that it serves.
+  [[nodiscard]] std::size_t CountWatches() const;
   [[nodiscard]] std::size_t size() const { return by_deadline_.size(); }
   [[nodiscard]] bool empty() const { return by_deadline_.empty(); }
 
  private:
   using Id = std::pair<Micros, std::uint64_t>;                           // deadline, serial number
   using CallId = std::tuple<std::size_t, std::uint64_t, std::uint64_t>;  // port, connection, call
-  class RangeTree;
 
   InboundCall Extract(Id id);
 
   std::map<Id, InboundCall> by_deadline_;
   std::map<CallId, Id> by_call_;
-  std::unique_ptr<RangeTree> by_range_;  // Holds views of the keys in by_deadline_.
+  RangeTree<Id> by_range_;  // Holds views of the keys in by_deadline_.
+  std::set<Id> with_selector_;
   std::uint64_t next_serial_ = 0;
 };
 

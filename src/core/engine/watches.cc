@@ -17,6 +17,11 @@ std::size_t Watches::Serve(InboundCall& call, bool receives_blocks, const TimeIs
   api::RangeCall& range = RangeOf(call);
   const Revision seen =
       call.seen_by_client.value_or(range.revision + (range.change_offset > 0 ? 1 : 0));
+  const std::vector<kv::Skip>& skips = env_->machine->skips().all();
+  if (range.selector && !skips.empty() && range.revision < skips.back().to) {
+    // Whether a watch may continue depends on its own revision.
+    return replies_->Refuse(call, {Code::kCompacted, "the cluster was restored"});
+  }
   // A waiting watch may have advanced into revisions that a restore has since discarded or made
   // uncertain. It can continue if its client has seen none of them.
   if (const kv::Skip* const skip = env_->machine->skips().FindDiverging(range.revision);
@@ -26,24 +31,32 @@ std::size_t Watches::Serve(InboundCall& call, bool receives_blocks, const TimeIs
   }
   const Micros now = env_->clock->Now();
   follow_deadline_ = now + kFollowDuration;
-  if (lagging_.TryAdd(call)) {
+  if (!range.selector && lagging_.TryAdd(call)) {
     return kSmallReplyBytes;
   }
   if (std::optional<api::RangePart> collected = lagging_.TakeReply(call)) {
     return replies_->Send(call, *std::move(collected));
   }
-  Result<api::RangePart> part = index_->Read(range, replies_->LimitsFor(call), time_is_up);
+  kv::KeyFilter filter;
+  if (range.selector) {
+    range.selector->BeginRead(env_->machine->revision());
+    filter = std::bind_front(&api::ChangeSelector::WantsChange, range.selector.get());
+  }
+  Result<api::RangePart> part = index_->Read(range, replies_->LimitsFor(call), time_is_up, filter);
   if (!part.ok()) {
-    return index_->WaitOrRefuse(call, part.status());
+    return range.selector ? replies_->Refuse(call, part.status())
+                          : index_->WaitOrRefuse(call, part.status());
   }
   const bool is_up_to_date = part->entries.empty() && part->revision >= env_->machine->revision();
-  if (is_up_to_date && range.wait_ms > 0) {
+  const Micros deadline = call.wait_deadline.value_or(now + Micros{range.wait_ms} * 1000);
+  if (is_up_to_date && range.wait_ms > 0 && now < deadline &&
+      !(range.reports_progress && part->revision > seen)) {
     call.seen_by_client = seen;
+    call.wait_deadline = deadline;
     range.revision = std::max(range.revision, part->revision);
     range.change_offset = part->change_offset;
     CAIRN_CHECK(range.revision >= followed_revision_,
                 "a watch waits only for blocks that are still to follow");
-    const Micros deadline = now + Micros{range.wait_ms} * 1000;
     if (replies_->BeginWait(call)) {
       waiting_.Add(std::move(call), deadline);
     }
@@ -77,8 +90,6 @@ void Watches::Poll(Micros now, const TimeIsUp& time_is_up) {
     return;
   }
   ReportProgress(waiting_.TakeDue(now));
-  env_->clients->ReportIdleWatches(followed_revision_,
-                                   std::bind_front(&WaitingWatches::Has, &waiting_));
   std::vector<ReturnAddress> interrupted;
   env_->clients->ListInterrupted(&interrupted);
   for (const ReturnAddress& call : interrupted) {

@@ -26,7 +26,7 @@ class Watches {
   [[nodiscard]] bool HasWork() const {
     return (blocks_behind() > 0 && !is_blocked_) || lagging_.HasWork();
   }
-  [[nodiscard]] std::size_t size() const { return waiting_.size() + lagging_.size(); }
+  [[nodiscard]] std::size_t size() const { return waiting_.CountWatches() + lagging_.size(); }
   /// Returns the number of applied blocks that were not yet compared with the waiting watches.
   [[nodiscard]] Slot blocks_behind() const {
     return waiting_.empty() ? 0 : env_->machine->applied() - followed_slot_;

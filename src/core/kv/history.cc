@@ -305,21 +305,32 @@ Result<api::RangePart> History::ReadChanges(const api::RangeCall& call, const Ke
 Status History::AddPrevious(const api::RangeCall& call, const std::vector<FoundChange>& found,
                             api::RangePart* part) {
   blocks_read_ = bytes_read_ = 0;  // A large block must not use up the limit for these reads.
-  std::vector<ReplacedVersion> replaced(found.size());
-  std::vector<const UndoLog::Undo*> undos(found.size());
-  std::ranges::transform(found, undos.begin(),
-                         [this](const FoundChange& item) { return FindUndo(item.change); });
+  std::vector<FoundChange> wanted;
+  std::vector<bool> is_wanted;
+  std::vector<const UndoLog::Undo*> undos;
+  for (const FoundChange& item : found) {
+    is_wanted.push_back(!call.selector || call.selector->WantsPrevious(item.change.key));
+    if (is_wanted.back()) {
+      wanted.push_back(item);
+      undos.push_back(FindUndo(item.change));
+    }
+  }
+  std::vector<ReplacedVersion> replaced(wanted.size());
   const bool is_logged = std::ranges::count(undos, nullptr) == 0;
-  const Result<Slot> searched = is_logged ? Slot{0} : SearchReplaced(found, &replaced);
+  const Result<Slot> searched = is_logged ? Slot{0} : SearchReplaced(wanted, &replaced);
   CAIRN_RETURN_IF_ERROR(searched.status());
   std::size_t bytes = 0;
   std::size_t n = 0;
-  for (; n < found.size() && bytes < limits_.bytes; ++n) {
-    if (n > 0 && replaced[n].exists && !replaced[n].position && IsReadLimitReached()) {
-      break;
+  for (std::size_t next_wanted = 0; n < found.size() && bytes < limits_.bytes; ++n) {
+    Result<Entry> previous = Entry{};
+    if (is_wanted[n]) {
+      const std::size_t i = next_wanted++;
+      if (n > 0 && replaced[i].exists && !replaced[i].position && IsReadLimitReached()) {
+        break;
+      }
+      previous = is_logged ? PreviousEntry(*undos[i])
+                           : ReadPrevious(wanted[i], replaced[i], searched.value());
     }
-    Result<Entry> previous = is_logged ? PreviousEntry(*undos[n])
-                                       : ReadPrevious(found[n], replaced[n], searched.value());
     if (!previous.ok() && n == 0) {
       return previous.status();
     }

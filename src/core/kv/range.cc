@@ -100,10 +100,15 @@ class PartReader {
     }
     const bool is_admitted = !IsFull() && MatchesFilter(entry);
     const bool is_sent = is_admitted && !range_.count_only;
+    const bool omits_value = range_.keys_only || range_.may_omit_values;
+    // Unsent values count too, because callers split their reads and deletes where parts end. With
+    // counts_rest nothing is split, so only the bytes actually read count.
+    const bool is_value_free = range_.counts_rest && (!is_sent || omits_value);
+    const std::size_t sent = !is_sent ? 0 : is_value_free ? entry.key.size() : entry.bytes();
     // With a raised limit, a part never exceeds that limit, unless a default-sized part would too.
     const bool has_enough_bytes =
         sent_bytes_ >= limits_.bytes ||
-        (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + entry.bytes() > limits_.bytes);
+        (sent_bytes_ >= kMaxRangeBytes && sent_bytes_ + sent > limits_.bytes);
     if (part_.count >= kCountLimitFactor * limits_.entries ||
         unsent_bytes_ >= kCountLimitFactor * limits_.bytes ||
         (is_sent && (has_enough_bytes || part_.entries.size() == limits_.entries))) {
@@ -112,12 +117,12 @@ class PartReader {
     }
     ++part_.count;
     admitted_ += is_admitted ? 1 : 0;
-    // Unsent values count too, because callers split their reads and deletes where parts end. With
-    // counts_rest nothing is split, so only the bytes actually read count.
-    (is_sent ? sent_bytes_ : unsent_bytes_) +=
-        !is_sent && range_.counts_rest ? entry.key.size() + entry.record.size() : entry.bytes();
+    sent_bytes_ += sent;
+    unsent_bytes_ +=
+        (is_value_free ? entry.key.size() + entry.record.size() : entry.bytes()) - sent;
     if (is_sent) {
-      part_.entries.push_back(range_.keys_only ? entry.WithoutValue() : entry.Copy());
+      part_.entries.push_back(omits_value ? entry.WithoutValue() : entry.Copy());
+      part_.entries.back().omitted_bytes = range_.may_omit_values ? ValueSize(entry.record) : 0;
     }
     return true;
   }
@@ -221,7 +226,8 @@ Result<api::RangePart> ReadKeys(
   return part;
 }
 
-api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_truncated) {
+api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, bool* is_truncated,
+                            std::size_t max_result_bytes) {
   Result<api::Transaction> transaction = api::DecodeTransaction(encoded);
   if (!transaction.ok()) {
     return {Code::kUsage, transaction.status().message(), 0, {}};
@@ -229,7 +235,7 @@ api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded, boo
   if (!api::IsReadOnly(transaction.value())) {
     return {Code::kUsage, "a transaction with a put or a delete must be sent as a write", 0, {}};
   }
-  const TransactionOutcome read = machine->Read(std::move(transaction).value());
+  const TransactionOutcome read = machine->Read(std::move(transaction).value(), max_result_bytes);
   *is_truncated = std::ranges::any_of(read.result.parts, &api::TxnPart::more);
   const bool has_run = read.code == Code::kOk || read.code == Code::kConditionFailed;
   return {.code = read.code,

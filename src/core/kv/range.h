@@ -60,6 +60,7 @@ struct ViewPosition {
 /// Runs RangeCall::transaction. The answer's code is kUsage if the transaction is invalid or
 /// writes. Sets `is_truncated` if the answer omits entries.
 [[nodiscard]] api::Answer ReadTransaction(StateMachine* machine, std::string_view encoded,
-                                          bool* is_truncated);
+                                          bool* is_truncated,
+                                          std::size_t max_result_bytes = kMaxTxnResultBytes);
 
 }  // namespace cairn::kv

@@ -286,7 +286,7 @@ std::optional<Outcome> StateMachine::ApplyTransaction(const Request& request, st
   return std::nullopt;
 }
 
-TransactionOutcome StateMachine::Read(api::Transaction transaction) {
+TransactionOutcome StateMachine::Read(api::Transaction transaction, std::size_t max_result_bytes) {
   CAIRN_CHECK(!paused() && api::IsReadOnly(transaction),
               "a read changes nothing, and sees whole blocks");
   const Request request;
@@ -301,7 +301,8 @@ TransactionOutcome StateMachine::Read(api::Transaction transaction) {
                                               &skips_,
                                               &store_,
                                               &leases_,
-                                              &discarded});
+                                              &discarded,
+                                              max_result_bytes});
   return run.Continue(&unlimited).value_or(TransactionOutcome{.code = Code::kOther});
 }
 

@@ -120,7 +120,8 @@ class StateMachine {
   /// See UndoLog::SetLimit.
   void SetUndoLimit(std::size_t bytes) { store_.undo_log().SetLimit(bytes); }
   /// Runs a transaction on the present store, without a block. Requires: api::IsReadOnly, and not paused.
-  [[nodiscard]] TransactionOutcome Read(api::Transaction transaction);
+  [[nodiscard]] TransactionOutcome Read(api::Transaction transaction,
+                                        std::size_t max_result_bytes = kMaxTxnResultBytes);
   [[nodiscard]] const Leases& leases() const { return leases_; }
   /// The store's revision after the block at applied().
   [[nodiscard]] Revision revision() const { return applied_revision_; }

@@ -33,7 +33,8 @@ class TransactionRun::Impl {
         skips_(context.skips),
         store_(context.store),
         leases_(context.leases),
-        effects_(context.effects) {}
+        effects_(context.effects),
+        max_result_bytes_(context.max_result_bytes) {}
 
   std::optional<TransactionOutcome> Continue(KeyBudget* budget) {
     if (!std::exchange(has_begun_, true)) {
@@ -273,7 +274,7 @@ class TransactionRun::Impl {
   void AddResult(const EntryView& entry, bool with_value, TxnPart* part) {
     const std::size_t bytes =
         entry.key.size() + (with_value ? ValueSize(entry.record) : 0) + sizeof(Entry);
-    part->more = part->more || (result_bytes_ > 0 && result_bytes_ + bytes > kMaxTxnResultBytes);
+    part->more = part->more || (result_bytes_ > 0 && result_bytes_ + bytes > max_result_bytes_);
     if (!part->more) {
       result_bytes_ += bytes;
       part->entries.push_back(with_value ? entry.Copy() : entry.WithoutValue());
@@ -290,6 +291,7 @@ class TransactionRun::Impl {
   Store* store_;
   Leases* leases_;
   EffectsRecorder* effects_;
+  std::size_t max_result_bytes_;
   bool has_begun_ = false;
   bool holds_ = false;
   bool changed_ = false;

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "api/transaction.h"
+#include "base/common/limits.h"
 #include "base/common/status.h"
 #include "core/kv/changes.h"
 #include "core/kv/key_budget.h"
@@ -41,6 +42,8 @@ class TransactionRun {
     Store* store = nullptr;
     Leases* leases = nullptr;
     EffectsRecorder* effects = nullptr;
+    /// Must be the default for a write, whose result is part of the replicated state.
+    std::size_t max_result_bytes = kMaxTxnResultBytes;
   };
 
   TransactionRun(api::Transaction transaction, const Context& context);

@@ -221,6 +221,7 @@ void Interceptor::Record(const ports::InboundCall& call) {
   }
   if (const api::RangeCall* const watch = AsWatchCall(call)) {
     recorded.watch_revision = watch->revision;
+    recorded.is_feed = watch->selector != nullptr;
   }
   recorded.is_retransmission = record.request() != 0 && !requests_.insert(record.request()).second;
   if (record.kind() != crashtest::NOTE && !recorded.is_retransmission) {
@@ -376,7 +377,7 @@ void Interceptor::RecordAndReply(const ports::ReturnAddress& to, const api::Repl
   }
   DescribeReply(body, &record);
   record.set_took(record.id() == 0 ? 0 : system::MonotonicNow() - record.time());
-  if (!record.outcome().empty()) {
+  if (!record.outcome().empty() && !entry.mapped().is_feed) {
     recorder_.Report(&record);
   }
   if (plan_.action() == Plan::HOLD_REPLY && plan_.target() != 0 && record.id() == plan_.target()) {

@@ -37,6 +37,7 @@ class Interceptor final : public ClientFaults {
     crashtest::CallRecord record;
     bool is_retransmission = false;
     bool needs_answer = false;  // A StaleRead was turned into a RangeCall.
+    bool is_feed = false;       // The log gets the watches' own reads instead.
     std::optional<Revision> watch_revision = std::nullopt;
   };
   struct PendingCall {

@@ -175,15 +175,15 @@ void Bridge::Withdraw(Ticket ticket) {
     return;
   }
   ++side.withdrawn;
-  side.batch.interruptions.push_back({open.address, std::nullopt});
+  side.batch.interruptions.push_back({open.address, /*is_withdrawn=*/true});
   DispatchSoon();
 }
 
-void Bridge::RequestProgress(Ticket ticket, Revision revision) {
+void Bridge::Interrupt(Ticket ticket) {
   const ReturnAddress& address = loop_side_.open[ticket].address;
   if (const auto call = loop_side_.throttled.find(address.call_id);
       call == loop_side_.throttled.end()) {
-    loop_side_.batch.interruptions.push_back({address, revision});
+    loop_side_.batch.interruptions.push_back({address});
     DispatchSoon();
   } else if (auto* range = std::get_if<api::RangeCall>(&call->second.body)) {
     range->wait_ms = 0;
@@ -239,12 +239,6 @@ void Bridge::Deliver() {
   }
   std::size_t delivered_bytes = 0;
   for (OutboundReply& outbound : side.replies) {
-    if (outbound.progress != 0) {
-      if (Receiver* const receiver = side.open[outbound.ticket].receiver) {
-        receiver->ReceiveProgress(outbound.progress);
-      }
-      continue;
-    }
     const LoopSide::OpenCall open = std::exchange(side.open[outbound.ticket], {});
     side.free_tickets.push_back(outbound.ticket);
     side.write_bytes -= open.address.call_bytes;
@@ -299,10 +293,9 @@ void Bridge::DrainInbox() {
     node_side_.open[call.address.connection] = {.id = call.address.call_id};
     node_side_.calls.push_back(std::move(call));
   }
-  for (const auto& [call, progress_target] : node_side_.batch.interruptions) {
+  for (const auto& [call, is_withdrawn] : node_side_.batch.interruptions) {
     if (NodeSide::OpenCall& open = node_side_.open[call.connection]; open.id == call.call_id) {
-      open.withdrawn = open.withdrawn || !progress_target;
-      open.progress_target = progress_target.value_or(0);
+      open.withdrawn = open.withdrawn || is_withdrawn;
       if (!std::exchange(open.interrupted, true)) {
         node_side_.interrupted.push_back(call);
       }
@@ -343,20 +336,6 @@ void Bridge::ListInterrupted(std::vector<ReturnAddress>* calls) {
     return node_side_.open[call.connection].id != call.call_id;
   });
   calls->insert(calls->end(), node_side_.interrupted.begin(), node_side_.interrupted.end());
-}
-
-void Bridge::ReportIdleWatches(Revision revision,
-                               const std::function<bool(const ReturnAddress&)>& is_waiting) {
-  std::erase_if(node_side_.interrupted, [&](const ReturnAddress& call) {
-    NodeSide::OpenCall& open = node_side_.open[call.connection];
-    if (open.id != call.call_id || open.withdrawn || open.progress_target > revision ||
-        !is_waiting(call)) {
-      return false;
-    }
-    open.interrupted = false;
-    node_side_.replies.push_back({.ticket = call.connection, .reply = {}, .progress = revision});
-    return true;
-  });
 }
 
 InboundCall Bridge::FairQueue::Pop() {

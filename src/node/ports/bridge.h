@@ -48,8 +48,6 @@ class Bridge : public ClientPort {
     virtual ~Receiver() = default;
     /// Handles the reply. The receiver must pass `bytes` to Release once it has consumed it.
     virtual void Receive(api::ReplyBody&& reply, std::size_t bytes) = 0;
-    /// Reports that an interrupted watch has no change up to `revision`. The call stays open.
-    virtual void ReceiveProgress(Revision /*revision*/) {}
   };
   /// Identifies an open call.
   using Ticket = std::size_t;
@@ -72,6 +70,8 @@ class Bridge : public ClientPort {
   }
   /// Checks the caller's current permissions. The node checks them again when it serves the call.
   [[nodiscard]] bool IsAllowed(const CallerPtr& caller, const api::CallBody& call) const;
+  /// Returns a number that changes whenever permissions may have changed.
+  [[nodiscard]] std::uint64_t callers_version() const { return callers_.version(); }
   /// Returns a state at least as new as that of any reply; all zero before the node's first turn.
   [[nodiscard]] NodeFacts facts() const;
   /// Returns the time since the node's event loop last ticked this port.
@@ -90,9 +90,8 @@ class Bridge : public ClientPort {
                             const api::CallBody& call, bool has_reservation, Receiver* receiver);
   /// Abandons a call: the receiver gets no reply, and the node skips it unless it has begun.
   void Withdraw(Ticket ticket);
-  /// Makes a watch call return now. If it has no change up to `revision`, the node may instead
-  /// report progress and keep the call open.
-  void RequestProgress(Ticket ticket, Revision revision);
+  /// Makes a watch call return now, as if its wait had expired.
+  void Interrupt(Ticket ticket);
   void Release(std::size_t bytes);
   /// Returns whether the unreleased replies have reached their limit, so that reads must wait.
   [[nodiscard]] bool is_full() const { return reply_bytes_ >= options_.max_reply_bytes; }
@@ -113,8 +112,6 @@ class Bridge : public ClientPort {
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
-  void ReportIdleWatches(Revision revision,
-                         const std::function<bool(const ReturnAddress&)>& is_waiting) override;
   [[nodiscard]] bool CanReply(const ReturnAddress& /*to*/) const override;
   void ReserveReply(ReturnAddress* /*to*/, std::size_t /*bytes*/) override {}
   void Defer(InboundCall call) override { node_side_.deferred.Push(std::move(call)); }
@@ -130,13 +127,12 @@ class Bridge : public ClientPort {
   // `bytes` is the size of a write, and `reserved_bytes` is nonzero if there is a reservation.
   struct Interruption {
     ReturnAddress call;
-    std::optional<Revision> progress_target;  // Empty if the call is withdrawn.
+    bool is_withdrawn = false;
   };
   struct OutboundReply {
     Ticket ticket = 0;
     api::ReplyBody reply;
     std::size_t bytes = 0;
-    Revision progress = 0;  // If nonzero, there is no reply, and the call stays open.
   };
   /// Returns the oldest call of each client connection, round-robin.
   class FairQueue {
@@ -173,7 +169,6 @@ class Bridge : public ClientPort {
       std::uint64_t id = 0;  // 0 once the call is answered.
       bool withdrawn = false;
       bool interrupted = false;
-      Revision progress_target = 0;
     };
     std::vector<OpenCall> open;  // Indexed by ticket.
     CallBatch batch;

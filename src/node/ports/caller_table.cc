@@ -43,8 +43,14 @@ CallerPtr CallerTable::ForLogin(const std::string& token) const {
   return password ? ForToken(*password) : nullptr;
 }
 
+std::uint64_t CallerTable::version() const {
+  const std::lock_guard lock(mutex_);
+  return version_;
+}
+
 void CallerTable::Set(const Callers& callers) {
   const std::lock_guard lock(mutex_);
+  ++version_;
   callers_by_token_.clear();
   callers_by_name_.clear();
   token_hashes_.clear();

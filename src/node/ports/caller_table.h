@@ -1,6 +1,7 @@
 #pragma once
 // Maps the tokens and certificate names of HTTP clients to their permissions. Thread-safe.
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -23,6 +24,8 @@ class CallerTable {
   [[nodiscard]] CallerPtr ForLogin(const std::string& token) const;
   [[nodiscard]] CallerPtr ForName(const std::string& name) const;
   [[nodiscard]] bool IsAllowed(const CallerPtr& caller, const api::CallBody& call) const;
+  /// Returns the number of calls of Set.
+  [[nodiscard]] std::uint64_t version() const;
 
   void Set(const Callers& callers);
   /// Returns the client that the caller's token or certificate maps to now. Takes no lock, so only
@@ -31,6 +34,7 @@ class CallerTable {
 
  private:
   mutable std::mutex mutex_;
+  std::uint64_t version_ = 0;
   std::map<Hash, CallerPtr> callers_by_token_;             // By token hash.
   std::map<std::string, CallerPtr> callers_by_name_;       // For certificates; without tokens.
   std::map<std::string, Hash, std::less<>> token_hashes_;  // By client name.

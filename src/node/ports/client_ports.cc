@@ -121,16 +121,6 @@ void ClientPorts::ListInterrupted(std::vector<ReturnAddress>* calls) {
   }
 }
 
-void ClientPorts::ReportIdleWatches(Revision revision,
-                                    const std::function<bool(const ReturnAddress&)>& is_waiting) {
-  for (std::size_t index = 0; index < ports_.size(); ++index) {
-    ports_[index]->ReportIdleWatches(revision, [index, &is_waiting](ReturnAddress call) {
-      call.port = index;
-      return is_waiting(call);
-    });
-  }
-}
-
 bool ClientPorts::CanReply(const ReturnAddress& to) const { return ports_[to.port]->CanReply(to); }
 
 void ClientPorts::ReserveReply(ReturnAddress* to, std::size_t bytes) {

@@ -38,8 +38,6 @@ class ClientPorts : public ClientPort {
   void SetReplyObserver(const ReplyObserver& observer) override;
   void CutClients(std::span<const std::uint64_t> spared) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
-  void ReportIdleWatches(Revision revision,
-                         const std::function<bool(const ReturnAddress&)>& is_waiting) override;
   [[nodiscard]] bool CanReply(const ReturnAddress& to) const override;
   void ReserveReply(ReturnAddress* to, std::size_t bytes) override;
   void Defer(InboundCall call) override;

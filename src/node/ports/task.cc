@@ -61,13 +61,6 @@ void Task::Resume() {
   }
 }
 
-bool Task::RequestProgress(Revision revision) {
-  if (ticket_) {
-    runner_->bridge_->RequestProgress(*ticket_, revision);
-  }
-  return ticket_.has_value();
-}
-
 void Task::Stop() {
   Withdraw();
   Release();
@@ -84,7 +77,6 @@ void Task::Stop() {
 }
 
 void Task::Withdraw() {
-  is_progress_due_ = false;
   if (const auto ticket = std::exchange(ticket_, std::nullopt)) {
     runner_->bridge_->Withdraw(*ticket);
   }
@@ -104,18 +96,11 @@ void Task::Abort() {
 
 void Task::Receive(api::ReplyBody&& reply, std::size_t bytes) {
   ticket_.reset();
-  is_progress_due_ = false;
   held_bytes_ += bytes;
   op_->OnReply(std::move(reply));
   if (!last_event_) {
     runner_->Schedule(this);
   }
-}
-
-void Task::ReceiveProgress(Revision revision) {
-  progress_ = revision;
-  is_progress_due_ = true;
-  runner_->Schedule(this);
 }
 
 bool Task::IsSlowButAlive(Micros now) const {
@@ -150,7 +135,7 @@ std::optional<Task::Event> Task::Step(Micros now) {
     ticket_ = runner_->bridge_->Send(caller_, connection_, *step.call, is_paced_, this);
   }
   runner_->WakeAt(this, step.until);
-  return std::exchange(is_progress_due_, false) ? std::optional(Event::kProgress) : std::nullopt;
+  return std::nullopt;
 }
 
 void Task::OnTimer(Micros now, bool is_timeout_suspended) {

@@ -34,9 +34,8 @@ class Runner;
 class Task final : private Bridge::Receiver {
  public:
   enum class Event : std::uint8_t {
-    kOutput,    ///< The op has output, and pauses until Resume.
-    kEnd,       ///< The op has ended; see its status.
-    kProgress,  ///< See RequestProgress. The op continues.
+    kOutput,  ///< The op has output, and pauses until Resume.
+    kEnd,     ///< The op has ended; see its status.
   };
   /// A callback may destroy the task and the op, or run another op.
   using Callback = std::function<void(Event event)>;
@@ -62,15 +61,10 @@ class Task final : private Bridge::Receiver {
   /// task that has never had output waits for it; until then, its consumer must not hold capacity
   /// that other consumers wait for.
   void Resume();
-  /// Makes the node answer the open watch call now, as if its wait had expired. If the watch has no
-  /// change up to `revision`, kProgress may follow instead. Returns false if no call is open.
-  bool RequestProgress(Revision revision);
   /// Withdraws the open call and forgets the op. No callback follows.
   void Stop();
 
   [[nodiscard]] const CallerPtr& caller() const { return caller_; }
-  /// After kProgress, returns the revision up to which the watch has no change.
-  [[nodiscard]] Revision progress() const { return progress_; }
   /// Returns the session for the caller's writes.
   [[nodiscard]] ops::Session* session() const;
 
@@ -79,7 +73,6 @@ class Task final : private Bridge::Receiver {
   static constexpr std::size_t kNotQueued = ~std::size_t{0};
 
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
-  void ReceiveProgress(Revision revision) override;
   [[nodiscard]] std::optional<Event> Step(Micros now);
   /// Returns whether the op has waited long, but the node can still be expected to answer.
   [[nodiscard]] bool IsSlowButAlive(Micros now) const;
@@ -98,8 +91,6 @@ class Task final : private Bridge::Receiver {
   std::optional<Bridge::Ticket> ticket_;
   std::size_t held_bytes_ = 0;       // Not yet released to the bridge.
   std::optional<Event> last_event_;  // Empty after Resume.
-  Revision progress_ = 0;
-  bool is_progress_due_ = false;
   Micros paused_at_ = 0;
   Micros last_output_at_ = 0;             // When the op began or last had output.
   Micros last_call_at_ = 0;               // When the op began or last sent a call.

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "api/permission.h"
@@ -21,6 +22,17 @@ using Message = google::protobuf::Message;
 using RawRequest = net::grpc::Message;
 /// Handles the requests of one call, over either transport.
 using Receiver = net::grpc::Receiver;
+
+/// A chunk that many channels send. The first channel of each transport stores its encoding here.
+struct SharedChunk {
+  explicit SharedChunk(std::unique_ptr<const Message> content)
+      : message(std::move(content)), bytes(message->ByteSizeLong()) {}
+
+  std::unique_ptr<const Message> message;
+  std::size_t bytes;
+  std::string wire;
+  std::string json;
+};
 
 /// Sends the responses of one call. After the call has ended, the functions have no effect.
 class Channel {
@@ -58,8 +70,11 @@ class Channel {
   /// Appends the fields of `chunk`, which must have the type of the open message. The elements of a
   /// repeated field must be added consecutively.
   virtual void AddChunk(const Message& chunk) = 0;
+  virtual void AddSharedChunk(SharedChunk* chunk) = 0;
   virtual void EndMessage() = 0;
 
+  /// Returns whether about `bytes` can be sent now, without AwaitCapacity.
+  [[nodiscard]] virtual bool HasSpareCapacity(std::size_t bytes) const = 0;
   /// Runs `callback` when about `bytes` more can be sent (net::http::Exchange::WhenWritable), in
   /// place of any pending callback. Senders wait for this before they fetch or build more data.
   virtual void AwaitCapacity(std::size_t bytes, CapacityCallback callback) = 0;

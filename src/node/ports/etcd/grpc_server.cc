@@ -31,9 +31,9 @@ class GrpcChannel final : public Channel {
                : EtcdError(GrpcCode::kInvalidArgument, "can't read the request");
   }
   void Send(const Message& message) override {
-    const std::string bytes = message.SerializeAsString();
+    std::string bytes = message.SerializeAsString();
     tracker_.RecordSent(bytes.size());
-    call_->Send(bytes);
+    call_->Send(std::move(bytes));
   }
   void BeginMessage(std::size_t bytes, const google::protobuf::FieldDescriptor* field) override {
     ++depth_;
@@ -46,10 +46,19 @@ class GrpcChannel final : public Channel {
   void AddChunk(const Message& chunk) override {
     CAIRN_CHECK(chunk.AppendToString(&buffer_), "a chunk of a reply is smaller than 2 GiB");
   }
+  void AddSharedChunk(SharedChunk* chunk) override {
+    if (chunk->wire.empty()) {
+      chunk->wire = chunk->message->SerializeAsString();
+    }
+    buffer_ += chunk->wire;
+  }
   void EndMessage() override {
     if (--depth_ == 0) {
       Flush();
     }
+  }
+  [[nodiscard]] bool HasSpareCapacity(std::size_t bytes) const override {
+    return call_->HasSpareCapacity(bytes);
   }
   void AwaitCapacity(std::size_t bytes, CapacityCallback callback) override {
     Flush();

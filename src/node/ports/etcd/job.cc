@@ -183,6 +183,7 @@ void Job::OnStreamOutput() {
     return task_.Resume();
   }
   mode_ = Mode::kMeasuring;
+  on_measuring_();
   builder_.DiscardChunks();
   SetBufferedBytes(0);
   is_json ? BeginSecondPass() : task_.Resume();

@@ -74,6 +74,9 @@ class Job {
   template <typename OpType>
   RpcStatus StreamResponse(OpType* op, ConcurrencyLimiter* limiter, Translator translate) {
     restart_ = [op] { op->Restart(); };
+    if constexpr (requires { op->AllowBlankValues(); }) {
+      on_measuring_ = [op] { op->AllowBlankValues(); };
+    }
     return BeginStream(op, limiter, std::move(translate));
   }
 
@@ -134,6 +137,7 @@ class Job {
   ops::CompositeOp* stream_op_ = nullptr;
   Translator translate_;
   std::function<void()> restart_;
+  std::function<void()> on_measuring_ = [] {};
   Mode mode_ = Mode::kBuffering;
   bool has_begun_pass_ = false;
   ConcurrencyLimiter* limiter_ = nullptr;

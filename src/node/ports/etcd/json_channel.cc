@@ -14,6 +14,8 @@ constexpr Micros kMaxCallTimeout = kSecond * 3600 * 24 * 365;
 // Bounds the receiver's queue, in which even a two-byte request takes much more memory.
 constexpr std::size_t kMaxRequestsPerBatch = 64;
 
+std::size_t SizeInBase64(std::size_t bytes) { return bytes + bytes / 3; }
+
 std::string FormatStreamError(const RpcStatus& status) {
   return text::Dump({{"error",
                       {{"grpc_code", static_cast<int>(status.code)},
@@ -109,11 +111,15 @@ void JsonChannel::EndMessage() {
   }
 }
 
+bool JsonChannel::HasSpareCapacity(std::size_t bytes) const {
+  return exchange_->HasSpareCapacity(SizeInBase64(bytes));
+}
+
 void JsonChannel::AwaitCapacity(std::size_t bytes, CapacityCallback callback) {
   if (writer_.is_open()) {
     Flush();
   }
-  exchange_->WhenWritable(bytes + bytes / 3, std::move(callback));  // Allows for base64.
+  exchange_->WhenWritable(SizeInBase64(bytes), std::move(callback));
 }
 
 void JsonChannel::End(const RpcStatus& status) {

@@ -32,7 +32,11 @@ class JsonChannel final : public Channel, public std::enable_shared_from_this<Js
   void Send(const Message& message) override;
   void BeginMessage(std::size_t bytes, const google::protobuf::FieldDescriptor* field) override;
   void AddChunk(const Message& chunk) override { writer_.AddChunk(chunk); }
+  void AddSharedChunk(SharedChunk* chunk) override {
+    writer_.AddChunk(*chunk->message, &chunk->json);
+  }
   void EndMessage() override;
+  [[nodiscard]] bool HasSpareCapacity(std::size_t bytes) const override;
   void AwaitCapacity(std::size_t bytes, CapacityCallback callback) override;
   void End(const RpcStatus& status) override;
 

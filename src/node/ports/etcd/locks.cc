@@ -12,6 +12,7 @@
 #include "api/ops/wait_in_queue.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
+#include "node/ports/etcd/key_value.h"
 #include "node/ports/etcd/ranges.h"
 
 namespace cairn::ports::etcd {

@@ -140,7 +140,7 @@ void JsonChunkWriter::BeginMessage(const FieldDescriptor* field) {
   open_.emplace_back();
 }
 
-void JsonChunkWriter::AddChunk(const google::protobuf::Message& chunk) {
+void JsonChunkWriter::AddChunk(const google::protobuf::Message& chunk, std::string* cache) {
   std::vector<const FieldDescriptor*> fields;
   chunk.GetReflection()->ListFields(chunk, &fields);
   const FieldDescriptor* const array = open_.back().array;
@@ -154,7 +154,11 @@ void JsonChunkWriter::AddChunk(const google::protobuf::Message& chunk) {
     AddChunk(*rest);
   } else if (!fields.empty()) {
     // Protobuf writes {"first":…,"last":…}. A trailing array stays open for the next chunk.
-    const std::string json = ToJson(chunk);
+    std::string uncached;
+    std::string& json = cache != nullptr ? *cache : uncached;
+    if (json.empty()) {
+      json = ToJson(chunk);
+    }
     const std::size_t from = json.find(':') + (fields.front()->is_repeated() ? 2 : 1);
     const std::size_t to = json.size() - (fields.back()->is_repeated() ? 2 : 1);
     BeginField(fields.front());

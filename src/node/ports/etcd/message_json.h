@@ -28,7 +28,8 @@ class JsonChunkWriter {
 
   /// Begins a nested message in `field`, or the outermost message if `field` is null.
   void BeginMessage(const google::protobuf::FieldDescriptor* field);
-  void AddChunk(const google::protobuf::Message& chunk);
+  /// `cache`, if not null, keeps the chunk's JSON for later calls with the same chunk.
+  void AddChunk(const google::protobuf::Message& chunk, std::string* cache = nullptr);
   void EndMessage();
   [[nodiscard]] bool is_open() const { return !open_.empty(); }
 

@@ -2,7 +2,6 @@
 // PortState is what all calls at an etcd port share: access to the node, the configuration, and the
 // resource limits. Use it, and the limiters declared here, only on the port's thread.
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -24,35 +23,11 @@
 #include "node/ports/etcd/concurrency_limiter.h"
 #include "node/ports/etcd/lock_waiters.h"
 #include "node/ports/etcd/rpc_status.h"
+#include "node/ports/etcd/watch_feed.h"
 #include "node/ports/task.h"
 #include "proto/etcd/etcd.pb.h"
 
 namespace cairn::ports::etcd {
-
-/// Limits the rate of watch messages at a port. A message costs the node and the client more than
-/// the events in it. So under load each watch gets fewer messages with more events in each, and the
-/// writes that cause them keep their speed.
-class WatchPacer {
- public:
-  /// Records a sent message. Returns how long its watch must wait before the next message.
-  Micros RecordMessage(Micros now) {
-    next_send_time_ = std::max(next_send_time_, now) + kMessageInterval;
-    const Micros wait = next_send_time_ - now;
-    return wait <= kBurstAllowance ? 0
-           : wait <= kWakeInterval ? wait
-                                   : wait - next_send_time_ % kWakeInterval;
-  }
-
- private:
-  /// 5,000 messages a second.
-  static constexpr Micros kMessageInterval = 200;
-  static constexpr Micros kBurstAllowance = 2'000;
-  /// Longer waits are rounded down to end at a multiple of this time, so that many watches share
-  /// one turn of the node's loop and one write to each socket.
-  static constexpr Micros kWakeInterval = 25'000;
-
-  Micros next_send_time_ = 0;
-};
 
 /// Gives each client a share (core/engine/budget.h) of the connections, streams and request bodies
 /// that long-lived calls hold. The HTTP server limits these too, but it does not know the clients,
@@ -102,24 +77,21 @@ struct ServerConfig {
 /// Like PortState::MemberId, for the cluster with this genesis block hash.
 [[nodiscard]] std::uint64_t ComputeMemberId(const Hash& cluster, NodeId node, Slot added_slot);
 
-/// Shared by all watch streams of a port.
-struct WatchLimits {
-  WatchPacer pacer = {};
-  engine::Budget budget = engine::Budget(kMaxWatchesPerPort);  ///< Limits the number of watches.
-};
-
 struct PortState {
   Runner* runner = nullptr;
   ServerConfig config = {};
   std::function<void(const std::string&)> warn = [](const std::string&) {};  ///< Writes to the log.
   std::optional<Micros> last_retention_warning = std::nullopt;
-  WatchLimits watches = {};
+  engine::Budget watches = engine::Budget(kMaxWatchesPerPort);  ///< Limits the number of watches.
+  WatchFeed feed = WatchFeed(&runner->bridge());
   std::size_t buffered_bytes = 0;  ///< Total of the responses that jobs are building (job.h).
   /// Limits the writes that may return entries. A tiny request can produce a megabyte of result,
   /// which is held in three copies and can't be delayed once the write is applied.
   ConcurrencyLimiter result_limiter = ConcurrencyLimiter(64);
   /// Limits the sorted and reverse ranges. Each holds up to ops::ScanQuery::max_buffer_bytes.
   ConcurrencyLimiter sort_limiter = ConcurrencyLimiter(16);
+  /// What all sorted ranges together may hold beyond that: the heads of about 600,000 short keys.
+  std::size_t spare_sort_bytes = std::size_t{128} << 20;
   LockWaiters waiters = LockWaiters(0);  ///< EtcdPort sets the limit: half its connections.
   StreamLimiter stream_limiter = StreamLimiter(10'000);  ///< EtcdPort sets the limit.
   /// Limits the keep-alives in flight, not counting the first of each stream.

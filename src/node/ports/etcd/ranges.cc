@@ -5,6 +5,7 @@
 
 #include "api/ops/scan.h"
 #include "base/common/limits.h"
+#include "node/ports/etcd/key_value.h"
 
 namespace cairn::ports::etcd {
 namespace {
@@ -65,6 +66,7 @@ void AddRangeStage(Job* job, ops::Scan* scan, Job::Stage stage, RangeResponse* c
 RpcStatus StreamRange(Job* job, ops::ScanQuery query, bool is_wrapped) {
   ConcurrencyLimiter* const limiter =
       NeedsSortPermit(query.shape) ? &job->port().sort_limiter : nullptr;
+  query.spare_buffer_bytes = &job->port().spare_sort_bytes;
   auto* const scan = job->MakeOp<ops::Scan>(std::move(query));
   return job->StreamResponse(
       scan, limiter, [job, scan, is_wrapped](Job::Stage stage, ResponseBuilder* builder) {
@@ -135,22 +137,6 @@ bool NeedsSortPermit(const ops::ScanShape& shape) {
   return shape.sort == ops::SortBy::kKey
              ? shape.descending
              : shape.sort == ops::SortBy::kValue || shape.limit == 0 || shape.limit > kSmallLimit;
-}
-
-void FillKeyValue(api::Entry entry, etcdserverpb::KeyValue* message) {
-  message->set_key(std::move(entry.key));
-  message->set_create_revision(static_cast<std::int64_t>(entry.created));
-  message->set_mod_revision(static_cast<std::int64_t>(entry.revision));
-  message->set_version(static_cast<std::int64_t>(entry.version));
-  message->set_value(std::move(entry.value));
-  message->set_lease(static_cast<std::int64_t>(entry.lease));
-}
-
-void FillKeyValue(std::vector<api::Entry>* entries,
-                  google::protobuf::RepeatedPtrField<etcdserverpb::KeyValue>* messages) {
-  for (api::Entry& entry : *entries) {
-    FillKeyValue(std::move(entry), messages->Add());
-  }
 }
 
 RpcStatus Serve(Job* job, const RangeRequest& request, RangeResponse* /*response*/) {

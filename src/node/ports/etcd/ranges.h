@@ -3,10 +3,8 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "api/ops/scan_query.h"
-#include "api/range.h"
 #include "api/transaction.h"
 #include "node/ports/etcd/job.h"
 #include "node/ports/etcd/rpc_status.h"
@@ -24,11 +22,6 @@ RpcStatus ToKeySpan(const std::string& key, const std::string& end, api::KeySpan
 [[nodiscard]] ops::ScanShape ToScanShape(const etcdserverpb::RangeRequest& request);
 /// Returns whether a scan of this shape needs a permit from PortState::sort_limiter.
 [[nodiscard]] bool NeedsSortPermit(const ops::ScanShape& shape);
-
-void FillKeyValue(api::Entry entry, etcdserverpb::KeyValue* message);
-/// Moves the entries to the end of `messages`.
-void FillKeyValue(std::vector<api::Entry>* entries,
-                  google::protobuf::RepeatedPtrField<etcdserverpb::KeyValue>* messages);
 
 RpcStatus Serve(Job* job, const etcdserverpb::RangeRequest& request,
                 etcdserverpb::RangeResponse* response);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/ports/etcd/key_value.h"
 #include "node/ports/etcd/ranges.h"
 
 namespace cairn::ports::etcd {
@@ -38,24 +39,22 @@ std::string ToWatchQuery(const WatchCreateRequest& request, Revision now, ops::W
   return {};
 }
 
-Watch::Watch(Runner* runner, const Channel::Context& context, const WatchCreateRequest& request,
-             const ops::WatchQuery& query)
-    : id(request.watch_id()),
+Watch::Watch(WatchFeed::Listener* stream, Runner* runner, const Channel::Context& context,
+             const WatchCreateRequest& request, const ops::WatchQuery& query)
+    : Subscriber{.listener = stream,
+                 .caller = context.caller,
+                 .from = query.from,
+                 .to = query.to,
+                 .wants_previous = query.previous,
+                 .revision = query.after.value_or(ops::WatchPosition{}).revision},
+      id(request.watch_id()),
+      start(revision),
       wants_puts(LacksFilter(request, WatchCreateRequest::NOPUT)),
       wants_deletes(LacksFilter(request, WatchCreateRequest::NODELETE)),
       wants_progress(request.progress_notify()),
       accepts_fragments(request.fragment()),
-      revision(query.after.value_or(ops::WatchPosition{}).revision),
       op(query),
       task(runner, context.caller, context.connection) {}
-
-void Watch::RequestProgress(Revision barrier) {
-  // The node knows how far an open call has got, whereas a new call must search the blocks again.
-  if (!task.RequestProgress(barrier)) {
-    op.RequestProgress();
-    task.Resume();
-  }
-}
 
 bool Watch::BeginsLargeRevision() {
   return op.position().is_mid_revision() &&
@@ -67,20 +66,9 @@ etcdserverpb::WatchResponse Watch::TakeEvents(Revision last, Revision compacted)
   std::vector<api::Entry> previous = std::exchange(op.previous(), {});
   etcdserverpb::WatchResponse message;
   for (std::size_t i = 0; i < changes.size() && changes[i].revision <= last; ++i) {
-    api::Entry& change = changes[i];
-    if (!(change.deleted() ? wants_deletes : wants_puts)) {
-      continue;
-    }
-    etcdserverpb::Event* const event = message.add_events();
-    if (i < previous.size() && !previous[i].key.empty() && change.revision > compacted) {
-      FillKeyValue(std::move(previous[i]), event->mutable_prev_kv());
-    }
-    if (change.deleted()) {
-      event->set_type(etcdserverpb::Event::DELETE);
-      event->mutable_kv()->set_key(change.key);
-      event->mutable_kv()->set_mod_revision(static_cast<std::int64_t>(change.revision));
-    } else {
-      FillKeyValue(std::move(change), event->mutable_kv());
+    if (Wants(changes[i].deleted())) {
+      FillEvent(std::move(changes[i]), i < previous.size() ? &previous[i] : nullptr, compacted,
+                message.add_events());
     }
   }
   return message;

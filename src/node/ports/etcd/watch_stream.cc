@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/common/limits.h"
 
@@ -17,12 +18,8 @@ constexpr std::size_t kMaxUnreservedMessageBytes = 64 * 1024;
 constexpr std::size_t kBatchBytes = 256 * 1024;
 // The last change of a read may exceed the read's limit by a value and a previous value.
 constexpr std::size_t kMaxReadBytes = engine::kLargePartBytes + 2 * kMaxValueBytes;
-// While a watch catches up, the barrier advances this often, so that other watches get events.
-constexpr Micros kBarrierInterval = kSecond;
-// A progress request that waits for the store polls at doubling intervals, up to kBarrierInterval.
-constexpr Micros kMinPollInterval = 1'000;
-// How often an idle watch polls the node, unless it must detect a lost leader or report progress.
-constexpr std::uint32_t kIdleWaitMs = 10'000;
+// Further open requests for progress share the last one's report.
+constexpr std::size_t kMaxProgressRequests = 64;
 // Clients ignore a message for a watch that they don't have. The id -1 would address all watches.
 constexpr std::int64_t kNoWatchId = -2;
 // The least size of a message's last chunk that has this id and a `cancel_reason` of one byte.
@@ -34,7 +31,9 @@ RpcStatus ResumableError() { return EtcdError(GrpcCode::kUnavailable, "the node 
 }  // namespace
 
 WatchStream::WatchStream(PortState* port, std::shared_ptr<Channel> channel)
-    : port_(port), channel_(std::move(channel)) {}
+    : port_(port), channel_(std::move(channel)) {
+  port_->feed.AddListener(this);
+}
 
 void WatchStream::Receive(RawRequest request) {
   requests_.push_back(std::move(request));
@@ -43,15 +42,18 @@ void WatchStream::Receive(RawRequest request) {
 
 void WatchStream::Cancel() {
   if (!std::exchange(is_closed_, true)) {
-    port_->watches.budget.Release(channel_->context().caller.get(), watches_.size());
+    port_->watches.Release(channel_->context().caller.get(), watches_.size());
+    for (auto& [id, watch] : watches_) {
+      Unsubscribe(&watch);
+    }
+    port_->feed.RemoveListener(this);
   }
   announcement_.reset();
   large_revision_.reset();
-  barrier_.reset();
+  progress_requests_ = 0;
   watches_.clear();
   requests_.clear();
   retry_timer_.Cancel();
-  barrier_timer_.Cancel();
 }
 
 void WatchStream::End(const RpcStatus& status) {
@@ -65,6 +67,7 @@ void WatchStream::Send(Id id, Revision revision, Response* message) {
   port_->FillHeader(revision, message->mutable_header());
   message->set_watch_id(id);
   written_bytes_ += message->ByteSizeLong();
+  min_progress_ = std::max(min_progress_, revision);
   channel_->Send(*message);
   if (message->canceled() && channel_->context().is_gateway) {
     End({});  // A gateway call has only one watch.
@@ -74,7 +77,7 @@ void WatchStream::Send(Id id, Revision revision, Response* message) {
 void WatchStream::Advance() {
   const auto self = shared_from_this();
   MaybeReportProgress();
-  while (!is_closed_ && !requests_.empty() && !should_yield_ && MaySend(0, 0) && MayServeNext()) {
+  while (!is_closed_ && !requests_.empty() && MaySend(0, 0) && MayServeNext()) {
     if (StoreRevision() == 0) {  // The node has not had its first turn.
       retry_timer_ = port_->bridge().loop().After(ops::kRetryDelay, [this] { Advance(); });
       break;
@@ -94,7 +97,7 @@ void WatchStream::Advance() {
     }
   }
   // A new wait also releases an unused reservation.
-  if (wanted > 0 || written_bytes_ > 0 || should_yield_ ||
+  if (wanted > 0 || written_bytes_ > 0 ||
       (has_reservation_ && total_reserved_bytes_ == 0 && !large_revision_)) {
     awaits_capacity_ = true;
     channel_->AwaitCapacity(wanted, [this, wanted] { OnCapacity(wanted); });
@@ -102,7 +105,7 @@ void WatchStream::Advance() {
 }
 
 void WatchStream::OnCapacity(std::size_t reserved) {
-  awaits_capacity_ = should_yield_ = false;
+  awaits_capacity_ = false;
   has_reservation_ = reserved > 0;
   written_bytes_ = 0;
   if (large_revision_ && reserved >= kMaxReadBytes &&
@@ -116,7 +119,10 @@ void WatchStream::OnCapacity(std::size_t reserved) {
     blocked_.pop_front();
     reserved -= watch->reserved_bytes;
     total_reserved_bytes_ += watch->reserved_bytes;
-    ReadNext(watch, /*immediately=*/true);
+    watch->is_blocked = false;
+    if (!Join(watch)) {
+      ReadNext(watch);
+    }
   }
   Advance();
 }
@@ -159,11 +165,8 @@ void WatchStream::Serve(const RawRequest& raw_request) {
     Create(request.mutable_create_request(),
            announced != nullptr ? announced->call.part().revision : StoreRevision());
   } else if (request.has_progress_request()) {
-    should_yield_ = true;  // Setting a barrier visits every watch.
-    is_progress_pending_ = barrier_.has_value();
-    if (!barrier_) {
-      SetBarrier();
-    }
+    progress_requests_ = std::min(progress_requests_ + 1, kMaxProgressRequests);
+    min_progress_ = std::max(min_progress_, StoreRevision());
   } else if (const auto found = watches_.find(request.cancel_request().watch_id());
              request.has_cancel_request() && found != watches_.end()) {
     Response message;
@@ -186,10 +189,10 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now
   const api::Caller* const caller = channel_->context().caller.get();
   Response message;
   message.set_created(true);
-  message.set_cancel_reason(
-      watches_.contains(id) ? "mvcc: duplicate watch ID provided on the WatchStream"
-      : !port_->watches.budget.Allows(caller) ? "mvcc: the node has too many watches"
-                                              : ToWatchQuery(*request, now, &query));
+  message.set_cancel_reason(watches_.contains(id)
+                                ? "mvcc: duplicate watch ID provided on the WatchStream"
+                            : !port_->watches.Allows(caller) ? "mvcc: the node has too many watches"
+                                                             : ToWatchQuery(*request, now, &query));
   if (message.cancel_reason().empty() &&
       !port_->bridge().IsAllowed(channel_->context().caller,
                                  api::RangeCall{.from = query.from, .to = query.to})) {
@@ -202,45 +205,118 @@ void WatchStream::Create(etcdserverpb::WatchCreateRequest* request, Revision now
     return Send(-1, now, &message);
   }
   Send(id, now, &message);
-  if (!channel_->context().needs_leader && !request->progress_notify()) {
-    query.wait_ms = kIdleWaitMs;
+  port_->watches.Acquire(caller);
+  Watch& watch = watches_
+                     .try_emplace(id, static_cast<WatchFeed::Listener*>(this), port_->runner,
+                                  channel_->context(), *request, query)
+                     .first->second;
+  if (watch.start > min_progress_) {
+    future_starts_.insert(watch.start);
   }
-  port_->watches.budget.Acquire(caller);
-  Watch& watch =
-      watches_.try_emplace(id, port_->runner, channel_->context(), *request, query).first->second;
-  max_start_revision_ = std::max(max_start_revision_, watch.revision);
-  ReadNext(&watch);
-  if (barrier_ && *barrier_ < std::max(now, watch.revision)) {
-    SetBarrier();  // A lower report would make the client resume this watch before its start.
+  if (!Join(&watch)) {
+    ReadNext(&watch);
   }
 }
 
 void WatchStream::Remove(Watch* watch, Revision revision, Response* message) {
   const Id id = watch->id;
-  if (watch->state == Watch::State::kBlocked) {
+  if (watch->is_blocked) {
     blocked_.erase(std::ranges::find(blocked_, id, &BlockedWatch::id));
   }
+  // A start that is not above min_progress_ no longer matters, whichever watch it belongs to.
+  if (const auto start = future_starts_.find(watch->start); start != future_starts_.end()) {
+    future_starts_.erase(start);
+  }
   total_reserved_bytes_ -= watch->reserved_bytes;
-  SetBehind(watch, false);
+  Unsubscribe(watch);
   watches_.erase(id);
-  port_->watches.budget.Release(channel_->context().caller.get());
+  port_->watches.Release(channel_->context().caller.get());
   message->set_canceled(true);
   Send(id, revision, message);
 }
 
-void WatchStream::ReadNext(Watch* watch, bool immediately) {
-  watch->pace_timer.Cancel();
-  if (barrier_ && watch->revision >= *barrier_) {
-    watch->state = Watch::State::kAtBarrier;
-    at_barrier_.push_back(watch->id);
-    total_reserved_bytes_ -= std::exchange(watch->reserved_bytes, 0);
+bool WatchStream::Join(Watch* watch) {
+  if (!port_->feed.Join(watch)) {
+    return false;
+  }
+  ++num_fed_;
+  total_reserved_bytes_ -= std::exchange(watch->reserved_bytes, 0);
+  watch->op.IgnoreCompactions();
+  return true;
+}
+
+void WatchStream::Unsubscribe(Watch* watch) {
+  num_fed_ -= watch->is_fed ? 1 : 0;
+  port_->feed.Unsubscribe(watch);
+}
+
+void WatchStream::OnChanges(WatchFeed::Subscriber* subscriber, ChangeBatch* batch,
+                            std::span<const std::size_t> changes) {
+  const auto self = shared_from_this();
+  auto* const watch = static_cast<Watch*>(subscriber);
+  std::vector<SharedChunk*> events;
+  std::size_t bytes = 0;
+  for (const std::size_t change : changes) {
+    if (watch->Wants(batch->IsDelete(change))) {
+      bytes += events.emplace_back(batch->EventOf(change, watch->wants_previous))->bytes;
+    }
+  }
+  if (events.empty()) {
     return;
   }
-  if (barrier_) {
-    SetBehind(watch, true);
+  std::optional<SharedChunk>& header = batch->header();
+  if (!header) {
+    auto chunk = std::make_unique<Response>();
+    port_->FillHeader(batch->revision(), chunk->mutable_header());
+    header.emplace(std::move(chunk));
   }
+  Response address;
+  address.set_watch_id(watch->id);
+  bytes += header->bytes + address.ByteSizeLong();
+  if (!MaySend(bytes, 0)) {
+    WaitForCapacity(watch, bytes);
+    return Advance();
+  }
+  channel_->BeginMessage(bytes, nullptr);
+  channel_->AddSharedChunk(&*header);
+  channel_->AddChunk(address);
+  for (SharedChunk* const event : events) {
+    channel_->AddSharedChunk(event);
+  }
+  channel_->EndMessage();
+  written_bytes_ += bytes;
+  watch->revision = batch->revision();
+  watch->last_message_time = Loop::now();
+  min_progress_ = std::max(min_progress_, watch->revision);
+  Advance();
+}
+
+void WatchStream::OnEvicted(WatchFeed::Subscriber* subscriber) {
+  --num_fed_;
+  ReadNext(static_cast<Watch*>(subscriber));
+}
+
+void WatchStream::OnTick() {
+  const auto self = shared_from_this();
+  if (channel_->context().needs_leader && !watches_.empty() && port_->IsStalled()) {
+    return End(port_->RejectWithoutLeader("a stream of watches ends"));
+  }
+  const Revision revision = port_->feed.revision();
+  const Micros now = Loop::now();
+  for (auto& [id, watch] : watches_) {
+    if (watch.wants_progress && watch.is_fed && watch.revision <= revision &&
+        now - watch.last_message_time >= port_->config.progress_interval && MaySend(0, 0)) {
+      Response message;
+      Send(id, revision, &message);
+      watch.last_message_time = now;
+    }
+  }
+  Advance();
+}
+
+void WatchStream::ReadNext(Watch* watch, bool waits) {
   watch->op.Restart({.revision = watch->revision});
-  if (immediately || barrier_) {
+  if (!waits) {
     watch->op.RequestProgress();
   }
   Run(watch);
@@ -251,17 +327,11 @@ void WatchStream::Run(Watch* watch) {
     // The whole stream waits for this read, so it must not wait for changes.
     watch->op.RequestProgress();
   }
-  watch->state = Watch::State::kReading;
   watch->task.Run(&watch->op, [this, watch](Task::Event event) { OnTaskEvent(watch, event); });
 }
 
 void WatchStream::OnTaskEvent(Watch* watch, Task::Event event) {
   const auto self = shared_from_this();
-  if (event == Task::Event::kProgress) {
-    const Revision idle = watch->task.progress();
-    MarkSent(watch, std::max(watch->revision, std::min(idle, barrier_.value_or(idle))));
-    return Advance();
-  }
   watch->task.Stop();
   const std::size_t reserved_bytes = std::exchange(watch->reserved_bytes, 0);
   total_reserved_bytes_ -= reserved_bytes;
@@ -329,36 +399,30 @@ void WatchStream::VoidMessage() {
 }
 
 void WatchStream::HandleChanges(Watch* watch, std::size_t reserved_bytes) {
-  const Revision complete = watch->op.position().revision;
   const bool is_large = watch->BeginsLargeRevision();
-  if (is_large && !large_revision_ && (!barrier_ || complete < *barrier_)) {
+  if (is_large && !large_revision_) {
     return BeginLargeRevision(watch);
   }
-  const Revision last = std::max(watch->revision, std::min(complete, barrier_.value_or(complete)));
+  const Revision last = std::max(watch->revision, watch->op.position().revision);
   Response message = watch->TakeEvents(last, watch->op.compacted());
-  const Micros now = Loop::now();
-  if (message.events().empty() &&
-      (!watch->wants_progress || now - watch->last_message_time < port_->config.progress_interval ||
-       StoreRevision() < watch->revision)) {
-    MarkSent(watch, last);
-    return is_large && large_revision_ ? WaitForCapacity(watch, kBatchBytes) : ReadNext(watch);
-  }
   const std::size_t bytes = message.ByteSizeLong() + 1;
-  if (!MaySend(bytes, reserved_bytes)) {
-    return WaitForCapacity(watch, bytes);
+  if (!message.events().empty()) {
+    if (!MaySend(bytes, reserved_bytes)) {
+      return WaitForCapacity(watch, bytes);
+    }
+    Send(watch->id, std::min(last, StoreRevision()), &message);
+    watch->last_message_time = Loop::now();
   }
-  Send(watch->id, std::min(last, StoreRevision()), &message);
-  MarkSent(watch, last);
-  watch->last_message_time = now;
-  const Micros pause = port_->watches.pacer.RecordMessage(now);
-  if (bytes > kMaxUnreservedMessageBytes / 2) {
-    WaitForCapacity(watch, bytes);  // Its next message probably needs a reservation.
-  } else if (pause == 0 || barrier_) {
-    ReadNext(watch);
-  } else {
-    watch->state = Watch::State::kPaced;
-    watch->pace_timer = port_->bridge().loop().After(pause, [this, watch] { ReadNext(watch); });
+  const bool has_advanced = std::exchange(watch->revision, last) != last;
+  if (is_large) {
+    return WaitForCapacity(watch, kBatchBytes);  // Another watch is sending a large revision.
   }
+  if (Join(watch)) {
+    return;
+  }
+  // After a large message, the next one probably needs a reservation.
+  MaySend(2 * bytes, 0) || message.events().empty() ? ReadNext(watch, /*waits=*/!has_advanced)
+                                                    : WaitForCapacity(watch, bytes);
 }
 
 void WatchStream::BeginLargeRevision(Watch* watch) {
@@ -416,7 +480,8 @@ void WatchStream::ContinueLargeRevision() {
   }
   if (is_done) {
     large_revision_.reset();
-    MarkSent(watch, revision);
+    watch->revision = revision;
+    min_progress_ = std::max(min_progress_, revision);
     watch->last_message_time = Loop::now();
     WaitForCapacity(watch, kMaxUnreservedMessageBytes);
   } else if (large.phase == LargeRevision::Phase::kMeasuring) {
@@ -426,83 +491,32 @@ void WatchStream::ContinueLargeRevision() {
   }
 }
 
-void WatchStream::MarkSent(Watch* watch, Revision revision) {
-  watch->revision = revision;
-  if (barrier_ && revision >= *barrier_) {
-    SetBehind(watch, false);
-  }
-}
-
-void WatchStream::SetBehind(Watch* watch, bool is_behind) {
-  num_behind_ -= std::exchange(watch->is_behind, is_behind) ? 1 : 0;
-  num_behind_ += is_behind ? 1 : 0;
-}
-
 bool WatchStream::MaySend(std::size_t bytes, std::size_t reserved_bytes) const {
   return !large_revision_ &&
          ((reserved_bytes > 0 && bytes <= reserved_bytes) ||
-          (bytes <= kMaxUnreservedMessageBytes && written_bytes_ < kBatchBytes));
+          (bytes <= kMaxUnreservedMessageBytes && written_bytes_ < kBatchBytes) ||
+          channel_->HasSpareCapacity(bytes));
 }
 
 void WatchStream::WaitForCapacity(Watch* watch, std::size_t bytes) {
-  watch->state = Watch::State::kBlocked;
+  Unsubscribe(watch);
+  watch->is_blocked = true;
   // Ask for more, because further changes may arrive before the watch reads again.
   blocked_.push_back({watch->id, bytes + std::min(2 * bytes, engine::kLargePartBytes)});
 }
 
-void WatchStream::SetBarrier(Micros waited) {
-  const Revision revision = StoreRevision();
-  const bool is_early = max_start_revision_ > revision &&
-                        std::ranges::any_of(watches_, [revision](const auto& entry) {
-                          return entry.second.revision > revision;
-                        });
-  const Micros pause =
-      is_early ? std::clamp(waited, kMinPollInterval, kBarrierInterval) : kBarrierInterval;
-  barrier_timer_ =
-      port_->bridge().loop().After(pause, [this, waited = is_early ? waited + pause : 0] {
-        SetBarrier(waited);
-        Advance();
-      });
-  if (is_early) {
-    return LiftBarrier();
-  }
-  barrier_ = revision;
-  std::erase_if(at_barrier_, [this, revision](Id id) {
-    const auto found = watches_.find(id);
-    return found == watches_.end() || found->second.revision < revision;
-  });
-  for (auto& [id, watch] : watches_) {
-    if (watch.revision >= revision) {
-      continue;
-    }
-    SetBehind(&watch, true);
-    if (watch.state == Watch::State::kReading) {
-      watch.RequestProgress(revision);
-    } else if (watch.state != Watch::State::kBlocked) {
-      ReadNext(&watch);
-    }
-  }
-}
-
 void WatchStream::MaybeReportProgress() {
-  while (barrier_ && num_behind_ == 0 && !large_revision_) {
+  if (progress_requests_ == 0 || num_fed_ < watches_.size()) {
+    return;
+  }
+  const Revision revision = watches_.empty() ? StoreRevision() : port_->feed.revision();
+  if (!watches_.empty() && (revision < min_progress_ ||
+                            (!future_starts_.empty() && revision < *future_starts_.rbegin()))) {
+    return port_->feed.RequestProgress(this);
+  }
+  for (; progress_requests_ > 0; --progress_requests_) {
     Response message;
-    Send(-1, *barrier_, &message);
-    barrier_timer_.Cancel();
-    std::exchange(is_progress_pending_, false) ? SetBarrier() : LiftBarrier();
-  }
-}
-
-void WatchStream::LiftBarrier() {
-  barrier_.reset();
-  for (auto next = watches_.begin(); num_behind_ > 0 && next != watches_.end(); ++next) {
-    SetBehind(&next->second, false);
-  }
-  for (const Id id : std::exchange(at_barrier_, {})) {
-    if (const auto found = watches_.find(id);
-        found != watches_.end() && found->second.state == Watch::State::kAtBarrier) {
-      ReadNext(&found->second);
-    }
+    Send(-1, revision, &message);
   }
 }
 

@@ -7,11 +7,9 @@
 // and to send it in chunks as one message.
 //
 // Progress: a client resumes every watch after the revision of a progress report, so that revision
-// must not be below a sent event or above an unsent one. A progress request therefore sets a
-// barrier at the store's revision. Watches behind the barrier catch up without waiting for changes;
-// for an idle watch, the node only confirms that there are none. No watch sends an event beyond the
-// barrier until the report is sent. The report must not precede the start of a watch either, so the
-// barrier is set only once the store has reached every start revision.
+// must not be below a sent event or a watch's start, or above an unsent event. The stream therefore
+// reports the feed's revision (watch_feed.h), once all its watches are fed and the feed has reached
+// the store's revision at the request, all sent revisions and all starts.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +17,8 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <vector>
+#include <set>
+#include <span>
 
 #include "node/ports/etcd/channel.h"
 #include "node/ports/etcd/port_state.h"
@@ -27,7 +26,9 @@
 
 namespace cairn::ports::etcd {
 
-class WatchStream final : public Receiver, public std::enable_shared_from_this<WatchStream> {
+class WatchStream final : public Receiver,
+                          private WatchFeed::Listener,
+                          public std::enable_shared_from_this<WatchStream> {
  public:
   /// `port` must outlive the call.
   WatchStream(PortState* port, std::shared_ptr<Channel> channel);
@@ -63,6 +64,12 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
     Task task;
   };
 
+  void OnChanges(WatchFeed::Subscriber* subscriber, ChangeBatch* batch,
+                 std::span<const std::size_t> changes) override;
+  void OnEvicted(WatchFeed::Subscriber* subscriber) override;
+  void OnProgress() override { Advance(); }
+  void OnTick() override;
+
   /// Does all work that has become possible. Every callback ends by calling it.
   void Advance();
   void OnCapacity(std::size_t reserved);
@@ -73,8 +80,11 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   /// Removes the watch, and sends its last message.
   void Remove(Watch* watch, Revision revision, Response* message);
 
-  /// Reads the changes that follow those already sent.
-  void ReadNext(Watch* watch, bool immediately = false);
+  /// Returns whether the watch is now fed.
+  [[nodiscard]] bool Join(Watch* watch);
+  void Unsubscribe(Watch* watch);
+  /// Reads the changes that follow those already sent. If `waits`, the node waits for a change.
+  void ReadNext(Watch* watch, bool waits = false);
   void Run(Watch* watch);
   void OnTaskEvent(Watch* watch, Task::Event event);
   void HandleFailure(Watch* watch, std::size_t reserved_bytes);
@@ -85,19 +95,10 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   /// It pads the message to its stated length and addresses it to no watch, so that the client sees
   /// no partial revision and the stream's other watches continue.
   void VoidMessage();
-  /// Records that the watch has sent all events up to `revision`.
-  void MarkSent(Watch* watch, Revision revision);
-  void SetBehind(Watch* watch, bool is_behind);
   [[nodiscard]] bool MaySend(std::size_t bytes, std::size_t reserved_bytes) const;
   /// Suspends the watch until there is capacity for a message of about `bytes`.
   void WaitForCapacity(Watch* watch, std::size_t bytes);
 
-  /// Sets the barrier at the store's revision, or retries later if a watch is ahead of the store.
-  /// `waited` is the time since the first attempt.
-  void SetBarrier(Micros waited = 0);
-  /// Removes the barrier, and resumes the watches that wait at it.
-  void LiftBarrier();
-  /// Reports progress if all watches have reached the barrier.
   void MaybeReportProgress();
 
   [[nodiscard]] Revision StoreRevision() const;
@@ -108,7 +109,6 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   const std::shared_ptr<Channel> channel_;
   bool is_closed_ = false;
   std::deque<RawRequest> requests_;
-  bool should_yield_ = false;  // The next request waits for a later turn.
   net::http::Loop::Timer retry_timer_;
   std::unique_ptr<Announcement> announcement_;
   std::map<Id, Watch> watches_;
@@ -121,12 +121,10 @@ class WatchStream final : public Receiver, public std::enable_shared_from_this<W
   std::deque<BlockedWatch> blocked_;
   std::optional<LargeRevision> large_revision_;
 
-  std::optional<Revision> barrier_;
-  std::size_t num_behind_ = 0;        // Watches that have not reached the barrier.
-  std::vector<Id> at_barrier_;        // May include watches that have ended.
-  Revision max_start_revision_ = 0;   // No watch starts after this revision.
-  bool is_progress_pending_ = false;  // Progress was requested again after the barrier was set.
-  net::http::Loop::Timer barrier_timer_;
+  std::size_t num_fed_ = 0;
+  std::size_t progress_requests_ = 0;      // Not yet answered.
+  Revision min_progress_ = 0;              // The greatest revision that was sent or requested.
+  std::multiset<Revision> future_starts_;  // The starts that were ahead of the store.
 };
 
 }  // namespace cairn::ports::etcd

@@ -9,6 +9,7 @@
 #include "api/transaction.h"
 #include "base/common/limits.h"
 #include "node/ports/etcd/handlers.h"
+#include "node/ports/etcd/key_value.h"
 #include "node/ports/etcd/ranges.h"
 #include "node/ports/etcd/response_builder.h"
 

@@ -64,8 +64,11 @@ class FakeNode {
     }
     const auto& call = std::get<api::RangeCall>(body);
     const auto read = [this](const api::RangeCall& some) -> Result<api::RangePart> {
-      return some.view == api::View::kPresent ? kv::ReadRange(machine_, some, limits)
-                                              : history_.Read(some, limits);
+      // Only the state can omit values.
+      const bool is_present = some.view == api::View::kAt && some.revision == machine_.revision();
+      return some.view == api::View::kPresent || (is_present && some.may_omit_values)
+                 ? kv::ReadRange(machine_, some, limits)
+                 : history_.Read(some, limits);
     };
     const Result<api::RangePart> part =
         call.keys.empty() ? read(call) : kv::ReadKeys(call, limits, read, [] { return false; });

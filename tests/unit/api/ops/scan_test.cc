@@ -70,6 +70,8 @@ TEST(Scan, AgreesWithASortInMemoryWhileOthersWrite) {
                               .descending = below(2) == 0},
                     .lease = below(4) / 3 * kLease,
                     .max_buffer_bytes = 1 + below(1000)};
+    std::size_t spare = below(5000);
+    query.spare_buffer_bytes = below(2) == 0 ? &spare : nullptr;
     const ScanShape& shape = query.shape;
     const Revision revision = node.revision();
     Entries all = node.Present(query.from, query.to);
@@ -163,6 +165,37 @@ TEST(Scan, SortsWithoutACallForEachValueAndReadsNoValueThrice) {
   EXPECT_EQ(node.Drain(&scan).size(), 600U);
   EXPECT_LE(node.calls, 2 * one_pass);
   EXPECT_LE(node.values, 2 * 600);
+}
+
+TEST(Scan, SortsOnceAndReadsEachValueOnceToMeasureAndSendAResult) {
+  constexpr int kKeys = 600;
+  constexpr std::size_t kSpareBytes = 1 << 20;
+  FakeNode node;
+  for (int i = 0; i < kKeys; ++i) {
+    node.Put(std::to_string(i), std::string(1000 + i, 'v'));
+  }
+  node.limits.entries = 10;
+  std::size_t spare = kSpareBytes;
+  {
+    Scan scan({.shape = {.sort = SortBy::kRevision},
+               .max_buffer_bytes = 5000,
+               .spare_buffer_bytes = &spare});
+    ASSERT_TRUE(node.Pull(&scan));
+    const std::size_t first = scan.entries().size();
+    scan.AllowBlankValues();
+    const Entries measured = node.Drain(&scan);
+    EXPECT_LT(spare, kSpareBytes);
+    scan.Restart();
+    const Entries sent = node.Drain(&scan);
+    ASSERT_EQ(sent.size(), first + measured.size());
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+      EXPECT_EQ(sent[i].value, std::string(1000 + i, 'v'));
+      EXPECT_TRUE(i < first || measured[i - first].value.size() == sent[i].value.size());
+    }
+  }
+  EXPECT_LE(node.values, kKeys + 20);
+  EXPECT_LE(node.calls, 2 * kKeys / 10 + 2);
+  EXPECT_EQ(spare, kSpareBytes);
 }
 
 TEST(Scan, ReadsOneKeyWithOneCall) {

@@ -364,6 +364,96 @@ TEST_F(EngineReadsTest, ARestoreEndsAWaitingWatchOnlyIfItsClientHasSeenADoubtedR
   EXPECT_EQ(std::get<api::Answer>(host_.replies.at(3)).code, Code::kCompacted);
 }
 
+/// Selects the keys "both" and "plain", and the previous values of "both".
+struct TwoKeys final : api::ChangeSelector {
+  void BeginRead(Revision revision) override { last_read = revision; }
+  [[nodiscard]] bool WantsChange(std::string_view key) const override {
+    return key == "both" || key == "plain";
+  }
+  [[nodiscard]] bool WantsPrevious(std::string_view key) const override { return key == "both"; }
+  [[nodiscard]] std::size_t CountWatches() const override { return 2; }
+
+  Revision last_read = 0;
+};
+
+api::RangeCall FeedCall(Revision after,
+                        std::shared_ptr<TwoKeys> keys = std::make_shared<TwoKeys>()) {
+  return {.view = api::View::kChanges,
+          .revision = after,
+          .wait_ms = 500,
+          .with_previous = true,
+          .selector = std::move(keys)};
+}
+
+TEST_F(EngineReadsTest, ASelectorNarrowsChangesAndPreviousValues) {
+  for (const char* const value : {"1", "2"}) {
+    for (const char* const key : {"plain", "other", "both"}) {
+      Apply({.key = key, .value = value});
+    }
+  }
+  const auto selector = std::make_shared<TwoKeys>();
+  Ask(1, FeedCall(4, selector));
+  Settle();
+  const api::RangePart part = Take(1).value();
+  ASSERT_EQ(part.entries.size(), 2U);
+  EXPECT_EQ(part.entries[0].key + part.previous.at(0).value, "plain");
+  EXPECT_EQ(part.entries[1].key + part.previous.at(1).value, "both1");
+  EXPECT_EQ(selector->last_read, part.revision);
+}
+
+TEST_F(EngineReadsTest, UnselectedChangesNeitherEndNorExtendAWait) {
+  api::RangeCall hurried = FeedCall(1);
+  hurried.reports_progress = true;
+  Ask(1, FeedCall(1));
+  Ask(2, hurried);
+  Settle();
+  EXPECT_EQ(watches_.size(), 4U);
+  for (int i = 0; i < 5; ++i) {
+    Put(1);
+    Settle();
+    EXPECT_FALSE(Take(1));
+    host_.now += 100'000;
+  }
+  EXPECT_EQ(Take(2).value().revision, 2U);
+  Put(1);
+  Settle();
+  EXPECT_EQ(Take(1).value().revision, model_.revision());
+}
+
+TEST_F(EngineReadsTest, ACallWithASelectorFailsAtARestoreAndDoesNotWaitForTheIndex) {
+  AppendBlock(MakeVersionRequest(kSecondVersion));
+  for (int i = 0; i < 3'000; ++i) {
+    Apply({.key = "plain", .value = "value"});
+  }
+  Ask(1, FeedCall(1));
+  Turn();
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(1)).code, Code::kUnavailable);
+  Ask(2, FeedCall(model_.revision()));
+  Settle();
+  AppendBlock(MakeSkipRequest(10'000, /*blocks_in_doubt=*/0));
+  Put(1);
+  Settle();
+  EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
+}
+
+TEST_F(EngineReadsTest, OnlyAPortOfTheNodeGetsALargeResultOfAReadAtOnce) {
+  for (const char* const key : {"a", "b", "c"}) {
+    Apply({.key = key, .value = std::string(kMaxTxnResultBytes / 2, 'v')});
+  }
+  const api::RangeCall read{
+      .stale = true,
+      .transaction = api::EncodeTransaction({.then = {api::TxnGet{.keys = {"a", "d"}}}})};
+  Ask(1, read);
+  host_.Defer({.address = {.call_id = 2}, .body = read, .takes_large_parts = true});
+  Turn();
+  const auto entries = [this](std::uint64_t id) {
+    const std::string& result = std::get<api::Answer>(host_.replies.at(id)).value;
+    return api::DecodeResult(result)->parts.at(0).entries.size();
+  };
+  EXPECT_EQ(entries(1), 1U);
+  EXPECT_EQ(entries(2), 3U);
+}
+
 TEST_F(EngineReadsTest, WhileTheUndoLogIsOnANativeListChangesNodesWithoutTheIndex) {
   reads_.ExpectRecentReads();
   Put(3);

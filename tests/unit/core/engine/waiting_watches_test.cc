@@ -137,7 +137,7 @@ TEST_F(WaitingWatchesTest, AgreesWithALinearScan) {
     } else if (action < 90) {
       const std::string last = action < 87 ? first : key(first);
       const CallIds wanted = take_if([&](std::uint64_t /*id*/, const Expected& watch) {
-        return watch.from <= last && (watch.to.empty() || first < watch.to);
+        return watch.from <= last && (watch.to.empty() || std::max(first, watch.from) < watch.to);
       });
       ASSERT_EQ(Sorted(watches_.TakeOverlapping(first, last)), wanted) << "step " << step;
     } else if (action < 98) {

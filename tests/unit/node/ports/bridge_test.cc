@@ -419,35 +419,12 @@ TEST(BridgeTest, AWatchIsHurriedUntilItsReplyWhenItsTaskAsksOrStops) {
   const InboundCall first = AwaitCall(&bridge);
   const InboundCall second = AwaitCall(&bridge);
   EXPECT_TRUE(hurried().empty());
-  askers.Do([&] { asking.task.RequestProgress(/*revision=*/1); });
+  askers.Do([&] { bridge.Interrupt(first.address.connection); });
   askers.Cancel(stopping);
   EXPECT_EQ(hurried(), (std::set{first.address.call_id, second.address.call_id}));
   Echo(&bridge, first);
   EXPECT_EQ(hurried(), std::set{second.address.call_id});
   EXPECT_TRUE(asking.End().ok());
-}
-
-TEST(BridgeTest, AnIdleWatchReportsProgressAndStaysOpen) {
-  Bridge bridge({});
-  Askers askers(&bridge);
-  auto& watch = askers.Ask(api::RangeCall{.view = api::View::kChanges, .wait_ms = 60'000});
-  const InboundCall call = AwaitCall(&bridge);
-  askers.Do([&] { watch.task.RequestProgress(/*revision=*/7); });
-  EXPECT_FALSE(bridge.Next());
-  const auto stays_hurried = [&bridge](Revision followed, bool is_waiting) {
-    bridge.ReportIdleWatches(followed, [is_waiting](const ReturnAddress&) { return is_waiting; });
-    std::vector<ReturnAddress> calls;
-    bridge.ListInterrupted(&calls);
-    return !calls.empty();
-  };
-  EXPECT_TRUE(stays_hurried(6, true));
-  EXPECT_TRUE(stays_hurried(8, false));
-  EXPECT_FALSE(stays_hurried(8, true));
-  bridge.Flush();
-  watch.output.get_future().get();
-  askers.Do([&] { EXPECT_EQ(watch.task.progress(), 8U); });
-  Echo(&bridge, call);
-  EXPECT_TRUE(watch.End().ok());
 }
 
 TEST(BridgeTest, ConnectionsTakeTurns) {

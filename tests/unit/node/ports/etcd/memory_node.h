@@ -85,7 +85,12 @@ class MemoryNode {
     if (range.view == api::View::kPresent) {
       return kv::ReadRange(machine_, range);
     }
-    Result<api::RangePart> part = history_.Read(range);
+    kv::KeyFilter filter;
+    if (range.selector) {
+      range.selector->BeginRead(machine_.revision());
+      filter = [&range](std::string_view key) { return range.selector->WantsChange(key); };
+    }
+    Result<api::RangePart> part = history_.Read(range, {}, filter);
     return part.ok() ? api::ReplyBody(std::move(part).value())
                      : Failure(part.status().code(), machine_.compacted());
   }

@@ -65,7 +65,8 @@ class OpenDoor {
     door_.SetFacts(node_.Standing());
     const auto* const range = std::get_if<api::RangeCall>(&call.body);
     const auto* const part = std::get_if<api::RangePart>(&*reply);
-    const bool waits = part != nullptr && range->wait_ms > 0 && part->entries.empty();
+    const bool waits = part != nullptr && range->wait_ms > 0 && part->entries.empty() &&
+                       !(range->reports_progress && part->revision > range->revision);
     return waits ? std::nullopt : std::move(reply);
   }
 

@@ -49,6 +49,8 @@ class WatchClient final : public Channel {
     unread += piece.ByteSizeLong();
     most_unread = std::max(most_unread, unread);
   }
+  void AddSharedChunk(SharedChunk* chunk) override { AddChunk(*chunk->message); }
+  [[nodiscard]] bool HasSpareCapacity(std::size_t /*bytes*/) const override { return false; }
   void EndMessage() override {
     EXPECT_EQ(std::exchange(stated, std::nullopt), open_.size());
     EXPECT_TRUE(messages.emplace_back().ParseFromString(std::exchange(open_, {})));
@@ -98,7 +100,7 @@ class WatchStreamTest : public ::testing::Test {
   }
   ~WatchStreamTest() override {
     Leave();
-    OnLoop([this] { EXPECT_EQ(port_.watches.budget.used(), 0U); });
+    OnLoop([this] { EXPECT_EQ(port_.watches.used(), 0U); });
     bridge_.loop().Stop();
   }
 
@@ -233,6 +235,9 @@ class WatchStreamTest : public ::testing::Test {
     if (range == nullptr) {
       return node_.Answer(call.body);
     }
+    if (range->selector && fails_feed_.exchange(false)) {
+      return api::Answer{Code::kUnavailable, {}, 0, {}, 0};
+    }
     if (range->from == "secret") {
       return api::Answer{Code::kDenied, {}, 0, {}, 0};
     }
@@ -247,8 +252,12 @@ class WatchStreamTest : public ::testing::Test {
       failure->revision = compacted_;
     } else if (const auto& part = std::get<api::RangePart>(*reply);
                waits_ && part.entries.empty() && range->wait_ms > 0 &&
-               part.revision >= bridge_.facts().revision) {
+               part.revision >= bridge_.facts().revision &&
+               !(range->reports_progress && part.revision > range->revision)) {
       return std::nullopt;
+    }
+    if (const auto* const part = std::get_if<api::RangePart>(&*reply)) {
+      changes_ += static_cast<int>(part->entries.size());
     }
     ++replies_;
     return reply;
@@ -259,9 +268,11 @@ class WatchStreamTest : public ::testing::Test {
   testing::MemoryNode node_;
   Sequence sequence_ = 0;
   std::atomic<bool> withholds_ = false;
-  std::atomic<bool> waits_ = true;  // False: each wait for changes runs out at once.
+  std::atomic<bool> fails_feed_ = false;  // Fails the next call of the feed.
+  std::atomic<bool> waits_ = true;        // False: each wait for changes runs out at once.
   std::atomic<Revision> compacted_ = 0;
   std::atomic<int> replies_ = 0;
+  std::atomic<int> changes_ = 0;  // In all replies.
   static constexpr Revision kPrunedRevision = 1000;
   std::atomic<int> reads_before_prune_ = 0;  // Counts the reads from the key "large/".
   Bridge bridge_{{}};
@@ -321,13 +332,61 @@ TEST_F(WatchStreamTest, ARefusedWatchSaysWhyAndAnswersKeepTheirOrder) {
 }
 
 TEST_F(WatchStreamTest, AForbiddenWatchEndsAlone) {
-  Send({Key("a"), Key("secret")});
+  Put("other", "1");
+  Send({Key("a"), Key("secret", 1)});
   const WatchResponse last = Messages(3)[2];
   EXPECT_EQ(last.watch_id(), 1);
   EXPECT_TRUE(last.canceled());
   EXPECT_EQ(last.cancel_reason(), "etcdserver: permission denied");
   Put("a", "1");
-  EXPECT_EQ(Events(), (Texts{{0, "a=1@2 "}}));
+  EXPECT_EQ(Events(), (Texts{{0, "a=1@3 "}}));
+}
+
+TEST_F(WatchStreamTest, FedWatchesShareOneReadAndGetOnlyTheirOwnEvents) {
+  constexpr int kWatches = 100;
+  Send(std::vector<WatchRequest>(kWatches, Key("a")));
+  Send({Key("b"), All(0, true)});
+  Events();
+  const int replies = replies_;
+  Put("a", "1");
+  Put("a", "2");
+  const Texts texts = Events();
+  EXPECT_EQ(std::ranges::count(texts, "a=1@2 a=2@3 ", &Texts::value_type::second), kWatches);
+  EXPECT_FALSE(texts.contains(kWatches));
+  EXPECT_EQ(texts.at(kWatches + 1), "a=1@2 a=2@3(1) ");
+  EXPECT_LT(replies_ - replies, 10);
+}
+
+TEST_F(WatchStreamTest, AFailureOfTheFeedCostsNoEvent) {
+  Send({Key("a")});
+  std::string expected;
+  for (int revision = 2; revision < 8; ++revision) {
+    fails_feed_ = revision % 2 == 0;
+    Put("a", "v");
+    expected += "a=v@" + std::to_string(revision) + " ";
+    EXPECT_EQ(Events().at(0), expected);
+  }
+}
+
+TEST_F(WatchStreamTest, AFedWatchGetsThePreviousValueOfAKeyThatOneRevisionPutsAndDeletes) {
+  Put("a", "old");
+  Send({All(0, true)});
+  Events();
+  Transact({api::TxnPut{.key = "a", .value = "new"}, api::TxnDelete{.keys = {"a"}}});
+  EXPECT_EQ(Events().at(0), "a=new@3(old) a-@3(old) ");
+}
+
+TEST_F(WatchStreamTest, AFedWatchGetsALargeRevisionInOneMessage) {
+  Send({All(0, true), Key("large/3"), Key("other")});
+  Events();
+  const std::int64_t revision = ReplaceLargeValues(4);
+  Put("other", "1");
+  EXPECT_EQ(Events().at(1), "large/3=vvvvv@5 large/3=small@6 ");
+  const std::vector<WatchResponse> messages = Messages(0);
+  EXPECT_TRUE(std::ranges::any_of(messages, [revision](const WatchResponse& message) {
+    return message.watch_id() == 0 && message.events_size() == 4 &&
+           message.events(0).kv().mod_revision() == revision;
+  }));
 }
 
 TEST_F(WatchStreamTest, ACompactionEndsOlderWatchesAndHidesPreviousValuesBelowIt) {
@@ -348,7 +407,8 @@ TEST_F(WatchStreamTest, TheGatewayEndsWithItsWatch) {
   Send({All(-1)});
   Await([this] { return client_->status && client_->status->ok(); });
   Connect({.is_gateway = true});
-  Send({Key("secret")});
+  Put("other", "1");
+  Send({Key("secret", 1)});
   Await([this] { return client_->status && client_->status->code == GrpcCode::kPermissionDenied; });
 }
 
@@ -581,7 +641,7 @@ TEST_F(WatchStreamTest, AnUnreadStreamHoldsNoEventsAndMissesNone) {
   SetReading(false);
   Put("a", megabyte_);
   Put("a", "small");
-  Await([this] { return replies_ >= kWatches; });
+  Await([this] { return replies_ > 0; });
   Send({Cancellation(kWatches - 1)});
   SetReading(true);
   const Texts texts = Events();
@@ -628,12 +688,12 @@ TEST_F(WatchStreamTest, AClosedStreamEndsItsOps) {
   Leave();
   Connect({});
   Send({Key("c", 1)});
-  Events();  // The node has now heard that the calls are withdrawn.
-  const int replies = replies_;
+  Events();
+  const int changes = changes_;
   Put("a", "2");
   Put("b", "1");
   Events();
-  EXPECT_EQ(replies_, replies + 1) << "only the new watch has read";
+  EXPECT_EQ(changes_, changes) << "the node copies no change that nobody watches";
   OnLoop([this] { EXPECT_EQ(clients_.front()->messages.size(), 3U); });
 }
 
