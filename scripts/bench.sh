@@ -59,7 +59,7 @@ done
 if [[ -n $prepare ]]; then
   if [[ -z ${CAIRN_PROGRAM:-} ]]; then
     ensure_packages "${build_packages[@]}"
-    build_quietly cairn
+    build_quietly cairn cairn-library-load
   fi
   [[ -z $peers$etcd$plots ]] || ensure_packages python3-matplotlib
   if [[ -n $peers$etcd$etcd_client ]]; then

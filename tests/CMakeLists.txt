@@ -199,10 +199,15 @@ target_include_directories(cairn-blind-comparison SYSTEM PRIVATE
                            $<TARGET_PROPERTY:PkgConfig::XXHASH,INTERFACE_INCLUDE_DIRECTORIES>)
 set_target_properties(cairn-blind-comparison PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+# Runs the loads of scripts/bench.sh that use the C++ library.
+add_executable(cairn-library-load bench/library_main.cc)
+target_link_libraries(cairn-library-load PRIVATE cairn::client)
+set_target_properties(cairn-library-load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 # The tools and libraries that process tests use.
 add_custom_target(process_test_tools)
 add_dependencies(process_test_tools cairn-crash cairn-power-loss cairn-refuse cairn-slow-clock
-                 cairn-hold-tables cairn-blind-comparison)
+                 cairn-hold-tables cairn-blind-comparison cairn-library-load)
 
 # What the tests with the label `quick` need besides cairn, and what all tests need.
 add_custom_target(quick_tests)

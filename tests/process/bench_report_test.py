@@ -205,7 +205,9 @@ class BenchRun(_BenchCase):
         with mock.patch("bench.RESULTS", self.directory), mock.patch("signal.signal"):
             with contextlib.redirect_stdout(io.StringIO()) as output:
                 self.assertEqual(bench.main(words), 0, output.getvalue())
-        self.assertEqual({name for _, name, _ in Results(words[-1]).cases("loads")}, {*loads.NAMES, "resume-get"})
+        larger = [f"{name}-10x" for name in loads.NAMES if name.endswith(("@tls", "@library"))]
+        self.assertEqual({name for _, name, _ in Results(words[-1]).cases("loads")},
+                         {*loads.NAMES, *larger, "resume-get"})
 
     def test_a_real_node_above_the_memory_limit_fails_the_benchmark(self):
         words = ["--only", "stop", "--nodes", "3", "--trials", "1", "--results", f"{self.directory}/r.jsonl"]

@@ -57,10 +57,13 @@ class Etcd(Peer):
 
     def leader(self):
         for node_id in self.running():
-            answer = _ask(f"http://{self.endpoint(node_id)}/v3/maintenance/status", b"{}")
+            answer = self._status(node_id)
             if answer and answer.get("leader") == answer["header"]["member_id"]:
                 return node_id
         return None
+
+    def _status(self, node_id):
+        return _ask(f"http://{self.endpoint(node_id)}/v3/maintenance/status", b"{}")
 
     def _etcdctl(self, node_id, *words):
         """Prefers the etcdctl of the server's release."""

@@ -1,6 +1,7 @@
 """The part `loads`: many different loads, each timed in both stores with the same client.
 
 The loads are in etcd_load/scene_*.go, except those of the stores' own commands, which are here.
+For cairn, the loads with the suffix @library are in tests/bench/library_main.cc.
 """
 
 import contextlib
@@ -19,6 +20,7 @@ from door import NODES, CairnByDoor
 from etcd_system import Etcd
 from harness.slow_net import Proxy, SlowNet
 from parts import Turns
+from secured import CairnByLibrary, SecuredCairn, SecuredEtcd
 from system import (PATIENCE, VALUE_BYTES, BenchError, Running, clean_environment,
                     die_with_the_tests, run, wait_until)
 
@@ -74,6 +76,8 @@ CLUSTERS = {
     "": (CairnByDoor, Etcd, ""),
     "far": (DistantCairn, DistantEtcd, "; nodes 2 ms apart"),
     "slow-sync": (CairnWithSlowSync, EtcdWithSlowSync, "; each sync delayed by 5 ms"),
+    "tls": (SecuredCairn, SecuredEtcd, "; TLS and rights on a prefix"),
+    "library": (CairnByLibrary, SecuredEtcd, "; each store's own library, with credentials"),
 }
 # The loads of one line share a cluster and its data.
 GROUPS = [line.split() for line in (
@@ -92,6 +96,8 @@ GROUPS = [line.split() for line in (
     "put-follower@far get-follower@far mutex@far lock-queue@far patroni@far multi-get-large@far "
     "past-list@far delete@far keep-alives@far",
     "updates@slow-sync one-connection@slow-sync",
+    "reconnect@tls registry@tls sessions@tls",
+    "counter@library mirror@library",
 )]
 NAMES = [name for group in GROUPS for name in group]
 

@@ -46,7 +46,7 @@ type options struct {
 
 func parse(words []string) options {
 	var o options
-	var endpoints string
+	var endpoints, certs string
 	var tryTimeout, patience, compactEvery float64
 	flags := flag.NewFlagSet("etcd-load", flag.ExitOnError)
 	flags.StringVar(&endpoints, "endpoints", "", "HOST:PORT[,HOST:PORT...]")
@@ -68,7 +68,11 @@ func parse(words []string) options {
 	flags.Float64Var(&compactEvery, "compact-every", 60, "kubernetes: seconds between compactions")
 	flags.StringVar(&o.scene, "scene", "", "scene: the name of the load")
 	flags.StringVar(&o.processes, "pids", "", "scene: PID[,PID...] of the endpoints, with the leader last")
+	flags.StringVar(&certs, "certs", "", "the folder with the credentials for TLS (none: no TLS)")
 	flags.Parse(words)
+	if certs != "" {
+		readCredentials(certs)
+	}
 	o.compactEvery = seconds(compactEvery)
 	o.endpoints = strings.Split(endpoints, ",")
 	o.tryTimeout = seconds(tryTimeout)
@@ -90,14 +94,15 @@ func fail(format string, values ...interface{}) {
 func keyOf(number int) string { return fmt.Sprintf("bench-%010d", number) }
 
 // connect makes a connection of its own to one endpoint; it stands when this returns.
-func connect(endpoint string, timeout time.Duration) (*clientv3.Client, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second})
+func (who identity) connect(endpoint string, timeout time.Duration) (*clientv3.Client, error) {
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second,
+		TLS: who.tls, Username: who.user, Password: who.password})
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if _, err = client.Get(ctx, "no such key", clientv3.WithSerializable()); err != nil {
+	if _, err = client.Get(ctx, who.prefix+"no such key", clientv3.WithSerializable()); err != nil {
 		client.Close()
 		return nil, err
 	}
@@ -106,7 +111,7 @@ func connect(endpoint string, timeout time.Duration) (*clientv3.Client, error) {
 
 // mustConnect waits long, because an etcd member answers no read while it defragments.
 func mustConnect(endpoint string) *clientv3.Client {
-	client, err := connect(endpoint, time.Minute)
+	client, err := app.connect(endpoint, time.Minute)
 	if err != nil {
 		fail("no connection to %s: %v; is that node up?", endpoint, err)
 	}

@@ -125,7 +125,9 @@ func (s *scene) apply(count int, operation func(i int) clientv3.Op) int64 {
 	return s.revision()
 }
 
-func (s *scene) revision() int64 { return must(s.follower.Get(s.ctx, "no such key")).Header.Revision }
+func (s *scene) revision() int64 {
+	return must(s.follower.Get(s.ctx, app.prefix+"no such key")).Header.Revision
+}
 
 func (s *scene) fill(prefix string, count, size int, how ...clientv3.OpOption) int64 {
 	return s.apply(count, func(i int) clientv3.Op { return clientv3.OpPut(name(prefix, i), value(size), how...) })

@@ -68,7 +68,7 @@ func putOne(o options) {
 	deadline := time.Now().Add(o.patience)
 	for i := 0; ; i++ {
 		endpoint := o.endpoints[i%len(o.endpoints)]
-		connection, err := connect(endpoint, 5*time.Second)
+		connection, err := app.connect(endpoint, 5*time.Second)
 		if err == nil {
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 			_, err = connection.Put(ctx, o.key, o.value)
@@ -99,7 +99,7 @@ func await(o options) {
 				continue
 			}
 			probe.Close()
-			if connection, err = connect(endpoint, 5*time.Second); err != nil {
+			if connection, err = app.connect(endpoint, 5*time.Second); err != nil {
 				continue
 			}
 		}
