@@ -195,7 +195,7 @@ func (s *scene) awaitIdle() {
 	for began := time.Now(); time.Since(began) < 10*time.Second; {
 		before := s.nodesTime()
 		time.Sleep(interval)
-		if s.nodesTime()-before < interval/10 {
+		if s.nodesTime()-before < interval/4 { // Idle nodes can take a tenth of a core.
 			return
 		}
 	}
