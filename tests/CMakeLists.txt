@@ -201,7 +201,7 @@ set_target_properties(cairn-blind-comparison PROPERTIES LIBRARY_OUTPUT_DIRECTORY
 
 # Runs the loads of scripts/bench.sh that use the C++ library.
 add_executable(cairn-library-load bench/library_main.cc)
-target_link_libraries(cairn-library-load PRIVATE cairn::client)
+target_link_libraries(cairn-library-load PRIVATE cairn_client Threads::Threads)
 set_target_properties(cairn-library-load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # The tools and libraries that process tests use.

@@ -3,8 +3,6 @@
 //
 //   cairn-library-load --config FILE --key FILE --scene NAME --keys N --pids PID,… --patience SECONDS
 
-#include <cairn/client.h>
-
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -19,6 +17,8 @@
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "client/cairn/client.h"
 
 namespace {
 
