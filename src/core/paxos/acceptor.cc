@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/check.h"
+#include "base/common/limits.h"
 #include "core/paxos/quorum.h"
 
 namespace cairn::paxos {
@@ -132,8 +133,9 @@ void Acceptor::OnDecided(const Ballot& ballot, Slot decided) {
 }
 
 void Acceptor::OnLeaderVote(const Accepted& vote) {
-  if (vote.ballot == accepted_) {
-    leader_vote_ = {vote.ballot, std::min(vote.tip, matched_)};
+  // A vote may overtake its blocks. A false number that is extreme must decide nothing.
+  if (vote.ballot == accepted_ && vote.tip <= matched_ + kMaxSlotsInFlight) {
+    leader_vote_ = vote;
   }
 }
 

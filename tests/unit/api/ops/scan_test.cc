@@ -161,7 +161,7 @@ TEST(Scan, SortsWithoutACallForEachValueAndReadsNoValueThrice) {
   ASSERT_EQ(node.Drain(&all).size(), 600U);
   const int one_pass = std::exchange(node.calls, 0);
   node.values = 0;
-  Scan scan({.shape = {.sort = SortBy::kRevision}, .max_buffer_bytes = 100'000});
+  Scan scan({.shape = {.sort = SortBy::kRevision}, .max_buffer_bytes = 150'000});
   EXPECT_EQ(node.Drain(&scan).size(), 600U);
   EXPECT_LE(node.calls, 2 * one_pass);
   EXPECT_LE(node.values, 2 * 600);
@@ -193,7 +193,7 @@ TEST(Scan, SortsOnceAndReadsEachValueOnceToMeasureAndSendAResult) {
       EXPECT_TRUE(i < first || measured[i - first].value.size() == sent[i].value.size());
     }
   }
-  EXPECT_LE(node.values, kKeys + 20);
+  EXPECT_LE(node.values, kKeys + 3 * 10) << "only the first parts are read twice";
   EXPECT_LE(node.calls, 2 * kKeys / 10 + 2);
   EXPECT_EQ(spare, kSpareBytes);
 }

@@ -9,8 +9,8 @@
 namespace cairn {
 namespace {
 
-TEST(RangeTreeTest, EverySearchMatchesAList) {
-  std::mt19937 dice(1);
+void CompareWithAList(unsigned seed) {
+  std::mt19937 dice(seed);
   std::vector<std::string> keys;
   for (char letter = 'a'; letter <= 'z'; ++letter) {
     keys.emplace_back(1, letter);
@@ -27,7 +27,7 @@ TEST(RangeTreeTest, EverySearchMatchesAList) {
     }
     return ids;
   };
-  for (int id = 0; id < 5000; ++id) {
+  for (int id = 0; id < 1000; ++id) {
     const std::size_t from = dice() % (keys.size() - 4);
     const std::string_view to = dice() % 20 == 0 ? std::string_view() : keys[from + 1 + dice() % 4];
     tree.Insert(keys[from], to, id);
@@ -47,6 +47,12 @@ TEST(RangeTreeTest, EverySearchMatchesAList) {
                                            [&](auto key) { return first <= key && key < end; });
               }));
     ASSERT_EQ(tree.Contains(sought[1]), !tree.Overlapping(sought[1], sought[1]).empty());
+  }
+}
+
+TEST(RangeTreeTest, EverySearchMatchesAList) {
+  for (unsigned seed = 1; seed <= 5; ++seed) {
+    ASSERT_NO_FATAL_FAILURE(CompareWithAList(seed)) << seed;
   }
 }
 

@@ -54,6 +54,24 @@ TEST(AcceptorTest, AnImpossibleSlotDecidesNothing) {
   EXPECT_EQ(acceptor.log().decided(), 2U);
 }
 
+// R5
+TEST(AcceptorTest, DecidesOnlyWhatItsLeadersVoteAndItsOwnBothCover) {
+  const auto decided = [](const Accepted& leaders, const Accepted& own, NodeId self = 2) {
+    Acceptor acceptor = Followed(5, Chain(4), 1);
+    acceptor.OnLeaderVote(leaders);
+    acceptor.DecideWithLeader(self, LifeOf(self), own);
+    return acceptor.log().decided();
+  };
+  const Ballot ballot = BallotOf(5);
+  EXPECT_EQ(decided({ballot, 3}, {ballot, 4}), 3U);
+  EXPECT_EQ(decided({ballot, 4}, {ballot, 2}), 2U);
+  EXPECT_EQ(decided({ballot, 5}, {ballot, 4}), 4U);
+  EXPECT_EQ(decided({ballot, kMaxRound}, {ballot, 4}), 1U);
+  EXPECT_EQ(decided({BallotOf(4), 4}, {ballot, 4}), 1U);
+  EXPECT_EQ(decided({ballot, 4}, {BallotOf(4), 4}), 1U);
+  EXPECT_EQ(decided({ballot, 4}, {ballot, 4}, /*self=*/7), 1U);
+}
+
 // R2: a promise is durable before it is sent.
 TEST(AcceptorTest, APromiseIsSomethingToWrite) {
   Acceptor acceptor = Made(5, Chain(2), 1);

@@ -21,13 +21,13 @@ std::vector<BlockPtr> ChainOfFive(Slot tip) {
   return Grow({Genesis(), Forming(Roster(5))}, tip - 1);
 }
 
-// R5: a block is decided when a quorum has it.
 /// Returns whether the answer ends the round.
 bool Confirms(Leader& leader, NodeId node, Incarnation life, std::uint64_t round, const Log& log) {
   leader.OnProbeAck(node, life, {leader.ballot(), round}, log);
   return leader.TryEndProbe(log).has_value();
 }
 
+// R5: a block is decided when a quorum has it.
 TEST(LeaderTest, ABlockIsDecidedByAMajority) {
   const Log log = LogOf(ChainOfFive(4), 1);
   Leader leader = LeaderOf();
@@ -155,6 +155,21 @@ TEST(LeaderTest, ALeaderDoesNotCountBehindItsOwnRemoval) {
   EXPECT_EQ(leader.Tally(log), 2U);
   Accepts(leader, {3}, 3);
   EXPECT_EQ(leader.Tally(log), 3U);
+}
+
+// R5, R12
+TEST(LeaderTest, AnnouncesItsOwnVoteOnceAndNotDuringAChangeOfMembers) {
+  const Log log = LogOf(Chain(3), 1);
+  Leader leader = LeaderOf();
+  EXPECT_EQ(leader.Announce(2, log), 0U);
+  Accepts(leader, {1}, 3);
+  const Log changing = LogOf(Grow(Regroup(ChainWithTable(), VotersAs({1, 2, 3, 4})), 1), 1);
+  EXPECT_EQ(leader.Announce(2, changing), 0U);
+  EXPECT_EQ(leader.Announce(2, LogOf(ChainOfFive(3), 1)), 0U);
+  EXPECT_EQ(leader.ReadPoint(log), 1U);
+  EXPECT_EQ(leader.Announce(2, log), 3U);
+  EXPECT_EQ(leader.Announce(2, log), 0U);
+  EXPECT_EQ(leader.ReadPoint(log), 3U);
 }
 
 // --- R9
