@@ -17,6 +17,9 @@
 namespace cairn::storage {
 namespace {
 
+/// A busy writer reuses its batch, because new memory costs a page fault for every 4 KiB.
+constexpr auto kBatchKeepTime = std::chrono::seconds(2);
+
 rocksdb::Status WriteOverlayTable(rocksdb::DB* db, const std::string& file,
                                   const Overlay& overlay) {
   const rocksdb::Options options = db->GetOptions();
@@ -49,9 +52,11 @@ rocksdb::Status IngestOverlayTable(rocksdb::DB* db, const std::string& file) {
 
 /// Writes the overlay with a flush, which puts large values into blob files. Compactions leave
 /// those values untouched, so a large record is merged with its predecessor here.
-rocksdb::Status WriteByFlush(rocksdb::DB* db, const Overlay& overlay) {
+rocksdb::Status WriteByFlush(rocksdb::DB* db, const Overlay& overlay, rocksdb::WriteBatch& batch) {
   // One batch, because a compaction on another thread may flush at any moment (state_eraser.h).
-  rocksdb::WriteBatch batch(overlay.memory_bytes());
+  if (batch.Data().capacity() < overlay.memory_bytes()) {
+    batch = rocksdb::WriteBatch(overlay.memory_bytes() + overlay.memory_bytes() / 8);
+  }
   const auto add = [&](std::string_view key, std::optional<std::string_view> value, bool is_merge) {
     if (!is_merge || value->size() < kMinLargeRecordBytes) {
       return !value     ? batch.Delete(key)
@@ -68,7 +73,7 @@ rocksdb::Status WriteByFlush(rocksdb::DB* db, const Overlay& overlay) {
   rocksdb::WriteOptions unlogged;
   unlogged.disableWAL = true;
   status = status.ok() ? db->Write(unlogged, &batch) : status;
-  batch = rocksdb::WriteBatch();
+  batch.Clear();
   return status.ok() ? db->Flush({}) : status;
 }
 
@@ -80,7 +85,8 @@ rocksdb::Status WriteByIngestion(rocksdb::DB* db, const std::string& path, const
   return status.ok() ? IngestOverlayTable(db, IncomingFilePath(path)) : status;
 }
 
-rocksdb::Status WriteOverlay(rocksdb::DB* db, const std::string& path, const Overlay& overlay) {
+rocksdb::Status WriteOverlay(rocksdb::DB* db, const std::string& path, const Overlay& overlay,
+                             rocksdb::WriteBatch& batch) {
   bool separates = false;
   rocksdb::Status status = UsesSeparateValues(db, overlay, &separates);
   const std::size_t min_blob_bytes = separates ? kMinSeparateBlobBytes : kMinBlobBytes;
@@ -88,7 +94,7 @@ rocksdb::Status WriteOverlay(rocksdb::DB* db, const std::string& path, const Ove
     status = db->SetOptions({{"min_blob_size", std::to_string(min_blob_bytes)}});
   }
   if (status.ok()) {
-    status = overlay.BytesPerEntry() >= min_blob_bytes ? WriteByFlush(db, overlay)
+    status = overlay.BytesPerEntry() >= min_blob_bytes ? WriteByFlush(db, overlay, batch)
                                                        : WriteByIngestion(db, path, overlay);
   }
   if (status.ok()) {
@@ -126,10 +132,11 @@ void StateWriter::Start(std::shared_ptr<const Overlay> frozen) {
   const auto result = std::make_shared<std::promise<rocksdb::Status>>();
   write_result_ = result->get_future();
   worker_.Post([this, result, overlay = std::move(frozen)] {
-    error_ = error_.ok() ? WriteOverlay(db_, path_, *overlay) : error_;
+    error_ = error_.ok() ? WriteOverlay(db_, path_, *overlay, batch_) : error_;
     UpdateTallies();
     result->set_value(error_);
   });
+  worker_.PostWhenIdle(kBatchKeepTime, [this] { batch_ = rocksdb::WriteBatch(); });
 }
 
 bool StateWriter::IsIdle() const {

@@ -20,6 +20,7 @@
 
 #include "base/system/worker.h"
 #include "rocksdb/db.h"
+#include "rocksdb/write_batch.h"
 #include "storage/state/state_overlay.h"
 #include "storage/state/tallies.h"
 
@@ -56,6 +57,7 @@ class StateWriter {
   std::string path_;
   std::shared_future<rocksdb::Status> write_result_;  // Invalid before the first write.
   rocksdb::Status error_;                             // Only the worker uses it.
+  rocksdb::WriteBatch batch_;                         // Only the worker uses it.
   std::mutex mutex_;                                  // Guards the next three members.
   std::shared_ptr<const Tallies> tallies_;
   std::uint64_t tallies_version_ = 0;  // RocksDB's superversion number for `tallies_`.

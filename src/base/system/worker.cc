@@ -38,6 +38,13 @@ void Worker::Post(std::function<void()> job) {
   changed_.notify_all();
 }
 
+void Worker::PostWhenIdle(std::chrono::milliseconds delay, std::function<void()> job) {
+  const std::lock_guard lock(mutex_);
+  idle_job_ = std::move(job);
+  idle_delay_ = delay;
+  changed_.notify_all();
+}
+
 void Worker::WaitIdle() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return jobs_.empty(); });
@@ -51,7 +58,11 @@ bool Worker::IsBusy() const {
 void Worker::Run() {
   std::unique_lock lock(mutex_);
   for (;;) {
-    changed_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    const auto has_work = [this] { return stopping_ || !jobs_.empty(); };
+    changed_.wait(lock, [&] { return has_work() || idle_job_; });
+    if (!changed_.wait_for(lock, idle_delay_, has_work)) {
+      jobs_.push_back(std::exchange(idle_job_, nullptr));
+    }
     if (stopping_) {
       return;
     }

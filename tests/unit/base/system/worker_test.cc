@@ -22,6 +22,20 @@ TEST(SystemWorkerTest, StartsNoThreadUntilItIsNeeded) {
   EXPECT_TRUE(worker.started());
 }
 
+TEST(SystemWorkerTest, RunsOnlyTheLastIdleJobAndOnlyAfterAllOthers) {
+  std::promise<void> released;
+  std::promise<void> idle;
+  std::vector<int> order;
+  Worker worker;
+  worker.Post([release = released.get_future().share()] { release.wait(); });
+  worker.PostWhenIdle(std::chrono::milliseconds(1), [&] { order.push_back(0); });
+  worker.PostWhenIdle(std::chrono::milliseconds(1), [&] { idle.set_value(); });
+  worker.Post([&] { order.push_back(1); });
+  released.set_value();
+  idle.get_future().wait();
+  EXPECT_EQ(order, std::vector{1});
+}
+
 TEST(SystemWorkerTest, RunsJobsInOrderAndIsBusyUntilTheLastHasFinished) {
   std::promise<void> begun;
   std::promise<void> released;
