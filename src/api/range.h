@@ -101,6 +101,8 @@ struct RangeCall {
   std::vector<std::string> keys = {};
   /// kPresent and kAt: the node may replace any value with Entry::omitted_bytes.
   bool may_omit_values = false;
+  /// With `transaction`: the result may have kLargeTxnResultBytes.
+  bool allows_large_result = false;
   /// kChanges: narrows the range and `with_previous`. Such a call waits only for new changes. It
   /// fails where another call would wait for the index, and if the store has since been restored.
   std::shared_ptr<ChangeSelector> selector = nullptr;
@@ -108,6 +110,7 @@ struct RangeCall {
   bool reports_progress = false;
 };
 inline constexpr std::uint32_t kMaxWaitMs = 60'000;
+inline constexpr std::size_t kLargeTxnResultBytes = std::size_t{4} << 20;
 
 struct RangePart {
   std::vector<Entry> entries = {};

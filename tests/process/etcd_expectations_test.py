@@ -107,6 +107,21 @@ class EtcdExpectations(ProcessTest):
 
 
 class EtcdUnreadResultsMemory(ProcessTest):
+    def test_few_reads_take_a_large_result_at_once(self):
+        cluster = self.make_cluster(1, etcd=True).form()
+        for key in range(40):
+            self.assertEqual(cluster.cairn("put", f"k{key}", "-", stdin=b"v" * 100_000).code, 0)
+        get_all = field(2, field(1, field(1, b"k") + field(2, b"l")))
+        for _ in range(4):
+            connection = GrpcConnection(cluster.etcd_port(1))
+            self.addCleanup(connection.close)
+            for _ in range(40):
+                connection.send("Txn", get_all)
+        for _ in range(50):
+            cluster.put("other", "v")
+        status = Path(f"/proc/{cluster[1].process.pid}/status").read_text(encoding="ascii")
+        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024, 300)
+
     def test_transactions_whose_results_are_not_read_take_bounded_memory(self):
         def frame(kind, flags, stream, payload=b""):
             return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload

@@ -205,7 +205,7 @@ void CarelessClient::Alter(api::StaleRead* read) {
 void CarelessClient::Alter(api::RangeCall* range) {
   auto& [from, to, limit, keys_only, count_only, stale, view, revision, change_offset, wait_ms,
          is_continuation, with_previous, filter, counts_rest, lease, transaction, keys,
-         may_omit_values, selector, reports_progress] = *range;
+         may_omit_values, allows_large_result, selector, reports_progress] = *range;
   auto& [min_revision, max_revision, min_created, max_created] = filter;
   const bool is_default = from.empty() && to.empty() && view == api::View::kPresent;
   if (random_.Chance(is_default ? 0.6 : 0.1)) {
@@ -225,7 +225,7 @@ void CarelessClient::Alter(api::RangeCall* range) {
   // No client can set the remaining fields.
   keys.clear();
   selector = nullptr;
-  may_omit_values = reports_progress = false;
+  may_omit_values = allows_large_result = reports_progress = false;
 }
 
 void CarelessClient::Alter(api::LeaseCall* lease) {

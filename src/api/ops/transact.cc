@@ -124,7 +124,8 @@ void Transact::Send() {
   if (stale_read_.has_value()) {
     return Await(&read_.emplace(api::RangeCall{.stale = *stale_read_,
                                                .is_continuation = true,
-                                               .transaction = std::move(request.value)},
+                                               .transaction = std::move(request.value),
+                                               .allows_large_result = allows_large_result_},
                                 timeouts()));
   }
   Write& write = write_.emplace(session_, std::move(request), timeouts());

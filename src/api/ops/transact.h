@@ -47,6 +47,8 @@ class Transact final : public CompositeOp {
   /// Runs the transaction as a read, which needs no block and no write permission. For `stale`, see
   /// api::RangeCall. Requires: api::IsReadOnly holds, and the op has not started.
   void RunAsRead(bool stale) { stale_read_ = stale; }
+  /// Sets api::RangeCall::allows_large_result for RunAsRead.
+  void AllowLargeResult() { allows_large_result_ = true; }
   /// Keeps the node's result small by reading the values of the gets after the commit. Requires:
   /// the op has not started, and has a shape for each get.
   void DeferValues() { defers_values_ = true; }
@@ -91,6 +93,7 @@ class Transact final : public CompositeOp {
   std::optional<Call> read_;
   api::Answer answer_;
   bool defers_values_ = false;
+  bool allows_large_result_ = false;
   bool applied_ = false;
   bool result_evicted_ = false;  // The node no longer had the result.
   bool result_lost_ = false;     // The result can't be rebuilt from past revisions.

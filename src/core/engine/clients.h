@@ -66,8 +66,6 @@ struct InboundCall {
   [[nodiscard]] Author author() const { return caller == nullptr ? Author{} : caller->author; }
 };
 inline constexpr std::size_t kLargePartBytes = std::size_t{1} << 20;
-/// With InboundCall::takes_large_parts, a read-only transaction may return this much.
-inline constexpr std::size_t kLargeResultBytes = std::size_t{4} << 20;
 
 /// Each call gets exactly one reply.
 class Clients {

@@ -122,9 +122,9 @@ std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_
 
 std::size_t Reads::ServeTransaction(InboundCall& call, NodeId leader) {
   bool is_truncated = false;
-  api::Answer answer =
-      kv::ReadTransaction(env_->machine, RangeOf(call).transaction, &is_truncated,
-                          call.takes_large_parts ? kLargeResultBytes : kMaxTxnResultBytes);
+  api::Answer answer = kv::ReadTransaction(
+      env_->machine, RangeOf(call).transaction, &is_truncated,
+      RangeOf(call).allows_large_result ? api::kLargeTxnResultBytes : kMaxTxnResultBytes);
   const std::size_t bytes = std::max(answer.value.size(), kMaxTxnResultBytes);
   answer.leader = leader;
   env_->clients->Reply(call.address, std::move(answer));

@@ -17,17 +17,16 @@ void WaitingWatches::Add(InboundCall call, Micros deadline) {
   const InboundCall& stored = by_deadline_.emplace(id, std::move(call)).first->second;
   const auto& range = std::get<api::RangeCall>(stored.body);
   by_range_.Insert(range.from, range.to, id);
-  if (range.selector) {
-    with_selector_.insert(id);
-  }
+  num_with_selector_ += range.selector ? 1 : 0;
   by_call_[MakeCallId(stored.address)] = id;
 }
 
 InboundCall WaitingWatches::Extract(Id id) {
   auto entry = by_deadline_.extract(id);
   InboundCall& call = entry.mapped();
-  by_range_.Erase(std::get<api::RangeCall>(call.body).from, id);
-  with_selector_.erase(id);
+  const auto& range = std::get<api::RangeCall>(call.body);
+  by_range_.Erase(range.from, id);
+  num_with_selector_ -= range.selector ? 1 : 0;
   by_call_.erase(MakeCallId(call.address));
   return std::move(call);
 }
@@ -57,14 +56,6 @@ WaitingWatches::CallList WaitingWatches::TakeCall(const ReturnAddress& address) 
     calls.push_back(Extract(found->second));
   }
   return calls;
-}
-
-std::size_t WaitingWatches::CountWatches() const {
-  std::size_t count = size() - with_selector_.size();
-  for (const Id& id : with_selector_) {
-    count += std::get<api::RangeCall>(by_deadline_.at(id).body).selector->CountWatches();
-  }
-  return count;
 }
 
 WaitingWatches::CallList WaitingWatches::TakeAll() {

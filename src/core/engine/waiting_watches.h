@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -36,8 +35,7 @@ class WaitingWatches {
   /// Removes and returns all watches.
   [[nodiscard]] CallList TakeAll();
 
-  /// Like size(), but a call with a selector counts as the watches that it serves.
-  [[nodiscard]] std::size_t CountWatches() const;
+  [[nodiscard]] std::size_t num_with_selector() const { return num_with_selector_; }
   [[nodiscard]] std::size_t size() const { return by_deadline_.size(); }
   [[nodiscard]] bool empty() const { return by_deadline_.empty(); }
 
@@ -50,7 +48,7 @@ class WaitingWatches {
   std::map<Id, InboundCall> by_deadline_;
   std::map<CallId, Id> by_call_;
   RangeTree<Id> by_range_;  // Holds views of the keys in by_deadline_.
-  std::set<Id> with_selector_;
+  std::size_t num_with_selector_ = 0;
   std::uint64_t next_serial_ = 0;
 };
 

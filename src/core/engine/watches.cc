@@ -39,6 +39,7 @@ std::size_t Watches::Serve(InboundCall& call, bool receives_blocks, const TimeIs
   }
   kv::KeyFilter filter;
   if (range.selector) {
+    selectors_.insert(range.selector);
     range.selector->BeginRead(env_->machine->revision());
     filter = std::bind_front(&api::ChangeSelector::WantsChange, range.selector.get());
   }
@@ -68,6 +69,14 @@ std::size_t Watches::Serve(InboundCall& call, bool receives_blocks, const TimeIs
                                   "not learn what changes: ask another one"));
   }
   return replies_->Send(call, std::move(part).value());
+}
+
+std::size_t Watches::size() const {
+  std::size_t count = waiting_.size() - waiting_.num_with_selector() + lagging_.size();
+  for (const auto& selector : selectors_) {
+    count += selector->CountWatches();
+  }
+  return count;
 }
 
 void Watches::Poll(Micros now, const TimeIsUp& time_is_up) {

@@ -3,6 +3,9 @@
 // the call waits here until a block changes its range or it times out. The client then calls again,
 // at any node, from the revision it has reached, so the open call is a watch's only state.
 
+#include <memory>
+#include <set>
+
 #include "core/engine/index_manager.h"
 #include "core/engine/lagging_watches.h"
 #include "core/engine/waiting_watches.h"
@@ -26,7 +29,8 @@ class Watches {
   [[nodiscard]] bool HasWork() const {
     return (blocks_behind() > 0 && !is_blocked_) || lagging_.HasWork();
   }
-  [[nodiscard]] std::size_t size() const { return waiting_.CountWatches() + lagging_.size(); }
+  /// Counts the watches that wait or lag, and all those of selectors.
+  [[nodiscard]] std::size_t size() const;
   /// Returns the number of applied blocks that were not yet compared with the waiting watches.
   [[nodiscard]] Slot blocks_behind() const {
     return waiting_.empty() ? 0 : env_->machine->applied() - followed_slot_;
@@ -45,6 +49,7 @@ class Watches {
   IndexManager* index_;
   LaggingWatches lagging_;
   WaitingWatches waiting_;
+  std::set<std::shared_ptr<const api::ChangeSelector>> selectors_;  // One for each port at most.
   // No waiting watch has an unsent change up to this block and this revision.
   Slot followed_slot_ = 0;
   Revision followed_revision_ = 0;

@@ -42,7 +42,7 @@ class TransactionRun {
     Store* store = nullptr;
     Leases* leases = nullptr;
     EffectsRecorder* effects = nullptr;
-    /// Must be the default for a write, whose result is part of the replicated state.
+    /// Must be the default for a write, whose result stays in memory and may go to a peer.
     std::size_t max_result_bytes = kMaxTxnResultBytes;
   };
 

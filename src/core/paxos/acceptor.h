@@ -50,7 +50,7 @@ class Acceptor {
   Verdict OnAccept(const Accept& accept);
   /// The leader of `ballot` says that all up to `decided` is decided.
   void OnDecided(const Ballot& ballot, Slot decided);
-  /// The leader of `vote.ballot` says that its own disk has the log up to `vote.tip`.
+  /// The leader of `vote.ballot` reports that its disk has the log up to `vote.tip`.
   void OnLeaderVote(const Accepted& vote);
   /// R5: decides what both this node and its leader have durably, if the two are a quorum.
   /// `own_vote` describes this node's disk.

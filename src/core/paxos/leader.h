@@ -31,8 +31,8 @@ class Leader {
   /// durably, whether it counts or not.
   [[nodiscard]] Slot Tally(const Log& log) const;
 
-  /// R5: the slot up to which the node may be told of this leader's own vote, so that it decides by
-  /// itself; 0 if there is nothing new to tell. From now on, reads take that slot into account.
+  /// R5: returns the slot of this leader's own vote if the node can decide with it, and 0 if not or if
+  /// it was announced before. From now on, reads take that slot into account.
   [[nodiscard]] Slot Announce(NodeId node, const Log& log);
   /// Whether the node may know more as decided than this leader does.
   [[nodiscard]] bool MayBeAhead(NodeId node, const Log& log) const;

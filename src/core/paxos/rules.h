@@ -44,7 +44,7 @@
 //     confirmed, after the read arrived, that the leader's ballot is the greatest it has promised
 //     (leader.h). A follower that forwards a read confirms in the same message.
 //     The read also waits until every slot is decided that the leader had announced (R5) before the
-//     read arrived, unless the follower that was told reports afterwards that its disk lacks it.
+//     read arrived, unless the follower that got it reports afterwards that its disk lacks it.
 // R10 Each request is applied once (core/kv/sessions.h).
 // R11 The state depends only on the blocks. In particular, time enters it only through blocks.
 // R12 The chain determines the members (base/common/members.h). C(s) is the set of voters, each as
@@ -79,7 +79,7 @@
 // ballot b, before the read arrived at the leader of ballot c. If b > c, a quorum had promised b, so
 // none confirms c. If b < c, the adopted log holds s by the argument above, which needs only the
 // votes and not that any leader counted them. If b = c, either the leader counted the votes, or a
-// follower did. That follower had been told of a slot from s on, and its disk has had s ever since,
+// follower did. A slot from s on had been announced to it, and its disk has had s ever since,
 // also across a restart. So nothing that it reports releases the read before s is decided.
 //
 // Why this holds while members change. Let t be the lowest decided slot that the adopted log lacks.

@@ -128,8 +128,13 @@ std::string Replica::DescribeObstacle() const {
 
 bool Replica::StuckOnFullDisks() const {
   const Micros since = std::max(leads_since_, transfer_.block_fetcher().decided_at());
-  return core_.leader && !core_.leader->Ready(core_.log()) && !disks_.HasSpaceForWrites() &&
-         core_.now - since > core_.options.timing.election;
+  const auto blocks_reads = [this](NodeId node) {
+    return core_.leader->MayBeAhead(node, core_.log()) && !Hears(node);
+  };
+  return core_.leader && !disks_.HasSpaceForWrites() &&
+         core_.now - since > core_.options.timing.election &&
+         (!core_.leader->Ready(core_.log()) ||
+          std::ranges::any_of(core_.election.peers(), blocks_reads));
 }
 
 std::uint32_t Replica::AcceptedBy(Slot slot) const {

@@ -69,8 +69,8 @@ void Replica::Tick(Micros now, Micros wall) {
     AskAll();
     KeepLeading();
     // A round can show that no follower has the undecided block for which these reads wait.
-    const Micros patience = 2 * core_.QuorumRttAtLeast(core_.options.timing.heartbeat);
-    requests_.reads().Unconfirm(core_.log().decided(), core_.now - std::min(core_.now, patience));
+    const Micros timeout = 2 * core_.QuorumRttAtLeast(core_.options.timing.heartbeat);
+    requests_.reads().Unconfirm(core_.log().decided(), core_.now - std::min(core_.now, timeout));
     if (StuckOnFullDisks()) {
       requests_.RefuseReadsOnFullDisks();
     }
@@ -148,7 +148,7 @@ Effects Replica::TakeEffects() {
   SealBlocks();
   StartProbe();
   TellWatched();
-  TellAllAfterPause();
+  AnnounceAfterPause();
   if (writing_since_) {
     CAIRN_CHECK(core_.acceptor.only_appended(), "R6: only new blocks collect during a commit");
     Effects effects = std::exchange(core_.effects, {});

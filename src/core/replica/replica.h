@@ -316,7 +316,7 @@ class Replica {
   void ExtendForCluster(Request request);
   bool NoteRound(const Ballot& ballot);
   void CountVotes();
-  /// R5: tells the followers whose clients wait for a write what this leader's own disk has.
+  /// R5: sends this leader's own vote to the followers whose clients wait for a write.
   void AnnounceVote();
   void DecideWithLeader();
   void TryEndProbe();
@@ -347,8 +347,8 @@ class Replica {
   /// Tells watched followers what is decided, unless the next block or decision does so in a moment.
   void TellWatched();
   /// Sends all followers the blocks and the decision that they lack, once writes have paused.
-  void TellAllAfterPause();
-  void TellDecided(bool to_watched);
+  void AnnounceAfterPause();
+  void SendDecided(bool to_watched);
   void StartProbe();
   /// Applies as many decided blocks as fit into a turn. It stops where the state is to be captured.
   void ApplyDecided(Effects* effects);
@@ -366,7 +366,7 @@ class Replica {
   void TrackProgress();
   /// Returns the voter that IsForked refers to, or 0.
   [[nodiscard]] NodeId ForkedVoter() const;
-  /// Whether this node leads, but its adopted log can't be decided because disks are full.
+  /// Whether this node leads, but blocks that reads wait for can't be decided on full disks.
   [[nodiscard]] bool StuckOnFullDisks() const;
 
   Core core_;

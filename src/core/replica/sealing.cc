@@ -76,10 +76,10 @@ void Replica::TellWatched() {
   }
   told_decided_ = log.decided();
   pause_at_ = core_.now + kWritePause;
-  TellDecided(/*to_watched=*/true);
+  SendDecided(/*to_watched=*/true);
 }
 
-void Replica::TellAllAfterPause() {
+void Replica::AnnounceAfterPause() {
   if (!pause_at_ || core_.now < *pause_at_) {
     return;
   }
@@ -87,11 +87,11 @@ void Replica::TellAllAfterPause() {
   if (core_.leader && core_.log().tip() == core_.log().decided() && !core_.acceptor.changed() &&
       beat_decided_ < core_.log().decided()) {
     AskAll();
-    TellDecided(/*to_watched=*/false);
+    SendDecided(/*to_watched=*/false);
   }
 }
 
-void Replica::TellDecided(bool to_watched) {
+void Replica::SendDecided(bool to_watched) {
   paxos::Heartbeat beat = Beat();
   beat.behind_blocks = true;  // The follower must receive the blocks first.
   for (const NodeId node : core_.election.peers()) {

@@ -56,6 +56,11 @@ std::shared_ptr<void> StreamLimiter::Acquire(const Channel::Context& call) {
           }};
 }
 
+std::shared_ptr<void> PortState::AcquireLargeResult() const {
+  constexpr int kMaxLargeResults = 4;
+  return large_results.use_count() <= kMaxLargeResults ? large_results : nullptr;
+}
+
 bool PortState::IsLeaderless() const {
   return HasElapsed(bridge().facts().leaderless_since, kSecond);
 }

@@ -88,6 +88,7 @@ struct PortState {
   /// Limits the writes that may return entries. A tiny request can produce a megabyte of result,
   /// which is held in three copies and can't be delayed once the write is applied.
   ConcurrencyLimiter result_limiter = ConcurrencyLimiter(64);
+  std::shared_ptr<void> large_results = std::make_shared<bool>();  ///< Each permit is a copy.
   /// Limits the sorted and reverse ranges. Each holds up to ops::ScanQuery::max_buffer_bytes.
   ConcurrencyLimiter sort_limiter = ConcurrencyLimiter(16);
   /// What all sorted ranges together may hold beyond that: the heads of about 600,000 short keys.
@@ -102,6 +103,8 @@ struct PortState {
   CallMetrics call_metrics = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }
+  /// Returns a permit for a read-only transaction to take its result in one large part, or null.
+  [[nodiscard]] std::shared_ptr<void> AcquireLargeResult() const;
   /// Returns true after a second without a leader. New requests that require a leader then fail.
   [[nodiscard]] bool IsLeaderless() const;
   /// Returns whether the node has been unable to receive changes for longer than an election takes.

@@ -39,6 +39,7 @@ struct Watch : WatchFeed::Subscriber {
   const bool wants_progress;
   const bool accepts_fragments;
 
+  Revision read_target = 0;        ///< The store's revision when the watch's last read began.
   bool is_blocked = false;         ///< It waits until the client has capacity.
   std::size_t reserved_bytes = 0;  ///< Capacity that the stream has reserved for the next message.
   Micros last_message_time = net::http::Loop::now();

@@ -20,6 +20,9 @@ constexpr Micros kFanOutSlice = 5'000;
 constexpr Micros kRestFactor = 3;
 // A shorter rest would cost more than it saves.
 constexpr Micros kMinRest = 500;
+constexpr Micros kMaxRest = 100'000;
+// The feed lags if its batches have ended before the store's revision for this long.
+constexpr Micros kMaxFeedLag = 250'000;
 
 }  // namespace
 
@@ -39,6 +42,10 @@ class WatchFeed::Selector final : public api::ChangeSelector {
     const std::lock_guard lock(mutex_);
     ranges_.Erase(watch.from, watch.subscription);
     with_previous_.Erase(watch.from, watch.subscription);
+  }
+  [[nodiscard]] Revision last_read() const {
+    const std::lock_guard lock(mutex_);
+    return last_read_;
   }
   /// Takes no lock, so only the port's thread may call it.
   [[nodiscard]] const RangeTree<std::uint64_t>& ranges() const { return ranges_; }
@@ -79,7 +86,7 @@ bool WatchFeed::Join(Subscriber* watch) {
     watch->subscription = ++last_subscription_;
     watches_.emplace(watch->subscription, watch);
     const Revision selected_after = selector_->Add(*watch);
-    // Only its own read can tell a watch that starts in the past whether that past is compacted.
+    // A watch that starts in the past reads first, because that past may be compacted.
     const Revision present = bridge_->facts().revision;
     watch->fed_after = std::max(selected_after, present);
     const bool is_first_with_previous = watch->wants_previous && num_wanting_previous_++ == 0;
@@ -137,14 +144,17 @@ void WatchFeed::Poll() {
                             .selector = selector_,
                             .reports_progress = call_reports_progress_};
   ticket_ = bridge_->Send(InternalCaller(), this, call, /*has_reservation=*/true, this);
-  timer_ = bridge_->loop().After(kSecond, [this] { CheckNode(); });
+  CheckNode(Loop::now());
 }
 
-void WatchFeed::CheckNode() {
-  timer_ = bridge_->loop().After(kSecond, [this] { CheckNode(); });
-  if (bridge_->TimeSinceLastTurn() >= api::kLoopStallTimeout) {
-    EvictAll();
-  }
+void WatchFeed::CheckNode(Micros sent_at) {
+  timer_ = bridge_->loop().After(kSecond, [this, sent_at] {
+    CheckNode(sent_at);
+    if (bridge_->TimeSinceLastTurn() >= api::kLoopStallTimeout ||
+        Loop::now() >= sent_at + ops::Timeouts().timeout) {
+      EvictAll();
+    }
+  });
 }
 
 void WatchFeed::Receive(api::ReplyBody&& reply, std::size_t bytes) {
@@ -154,6 +164,11 @@ void WatchFeed::Receive(api::ReplyBody&& reply, std::size_t bytes) {
     batch_.emplace(std::move(*part));
     batch_bytes_ = bytes;
     batch_cpu_time_ = 0;
+    if (batch_->revision() >= selector_->last_read()) {
+      behind_since_.reset();
+    } else if (!behind_since_) {
+      behind_since_ = Loop::now();
+    }
     return bridge_->loop().Defer([this] { FanOut(); });
   }
   bridge_->Release(bytes);
@@ -200,6 +215,12 @@ void WatchFeed::Serve(Subscriber* watch) {
     return;
   }
   watch->fed_after = std::max(watch->fed_after, batch_->last_change());
+  if (behind_since_ && Loop::now() >= *behind_since_ + kMaxFeedLag) {
+    if (watch->is_fed) {
+      Evict(watch);
+    }
+    return Unsubscribe(watch);
+  }
   if (!watch->is_fed) {
     return;
   }
@@ -229,7 +250,7 @@ void WatchFeed::EndBatch() {
     next_tick_ = Loop::now() + kFeedTickInterval;
     notify(std::set(listeners_), &Listener::OnTick);
   }
-  Rest(kRestFactor * batch_cpu_time_);
+  Rest(std::min(kRestFactor * batch_cpu_time_, kMaxRest));
 }
 
 void WatchFeed::Rest(Micros duration) {

@@ -7,7 +7,8 @@
 // can join again once it has read all the changes in its range that the feed has passed.
 //
 // The feed handles no error and waits for no client. If its call fails, the node stalls, or
-// permissions change, it evicts all watches. Their own reads then tell each of them its outcome.
+// permissions change, it evicts all watches. Each watch's own read then gives its outcome.
+// If it lags behind the store, it drops the watches that have changes, so that the others stay on time.
 //
 // After a batch the feed rests for three times the batch's processor time. So under load each watch
 // gets fewer messages with more events in each, and the writes that cause them keep their rate.
@@ -57,7 +58,7 @@ class WatchFeed final : private Bridge::Receiver {
     virtual void OnEvicted(Subscriber* watch) = 0;
     /// Answers RequestProgress.
     virtual void OnProgress() = 0;
-    /// Called about once a second while the feed has watches, when revision() is current.
+    /// Called about twice a second while the feed has watches, when revision() is current.
     virtual void OnTick() = 0;
   };
 
@@ -83,7 +84,7 @@ class WatchFeed final : private Bridge::Receiver {
 
   /// Asks the node for the next changes, or stops the feed if it has no watches.
   void Poll();
-  void CheckNode();
+  void CheckNode(Micros sent_at);
   void Receive(api::ReplyBody&& reply, std::size_t bytes) override;
   /// Serves the batch's watches for a slice of time, and continues in a later turn.
   void FanOut();
@@ -104,6 +105,8 @@ class WatchFeed final : private Bridge::Receiver {
   std::set<Listener*> awaiting_progress_;
   std::uint64_t callers_version_ = 0;
   Micros next_tick_ = 0;
+  std::optional<Micros>
+      behind_since_;  // Since then, each batch has ended before the store's revision.
 
   // A running feed has an open call, serves a batch, or rests.
   bool is_running_ = false;

@@ -50,7 +50,7 @@ void WatchStream::Cancel() {
   }
   announcement_.reset();
   large_revision_.reset();
-  progress_requests_ = 0;
+  progress_requests_.clear();
   watches_.clear();
   requests_.clear();
   retry_timer_.Cancel();
@@ -67,7 +67,7 @@ void WatchStream::Send(Id id, Revision revision, Response* message) {
   port_->FillHeader(revision, message->mutable_header());
   message->set_watch_id(id);
   written_bytes_ += message->ByteSizeLong();
-  min_progress_ = std::max(min_progress_, revision);
+  min_progress_ = std::max(min_progress_, message->canceled() ? 0 : revision);
   channel_->Send(*message);
   if (message->canceled() && channel_->context().is_gateway) {
     End({});  // A gateway call has only one watch.
@@ -165,8 +165,8 @@ void WatchStream::Serve(const RawRequest& raw_request) {
     Create(request.mutable_create_request(),
            announced != nullptr ? announced->call.part().revision : StoreRevision());
   } else if (request.has_progress_request()) {
-    progress_requests_ = std::min(progress_requests_ + 1, kMaxProgressRequests);
-    min_progress_ = std::max(min_progress_, StoreRevision());
+    progress_requests_.resize(std::min(progress_requests_.size() + 1, kMaxProgressRequests));
+    progress_requests_.back() = StoreRevision();
   } else if (const auto found = watches_.find(request.cancel_request().watch_id());
              request.has_cancel_request() && found != watches_.end()) {
     Response message;
@@ -315,6 +315,7 @@ void WatchStream::OnTick() {
 }
 
 void WatchStream::ReadNext(Watch* watch, bool waits) {
+  watch->read_target = StoreRevision();
   watch->op.Restart({.revision = watch->revision});
   if (!waits) {
     watch->op.RequestProgress();
@@ -417,7 +418,9 @@ void WatchStream::HandleChanges(Watch* watch, std::size_t reserved_bytes) {
   if (is_large) {
     return WaitForCapacity(watch, kBatchBytes);  // Another watch is sending a large revision.
   }
-  if (Join(watch)) {
+  if (last < watch->read_target) {
+    Unsubscribe(watch);  // The feed need not read the changes of a watch that is far behind.
+  } else if (Join(watch)) {
     return;
   }
   // After a large message, the next one probably needs a reservation.
@@ -506,17 +509,20 @@ void WatchStream::WaitForCapacity(Watch* watch, std::size_t bytes) {
 }
 
 void WatchStream::MaybeReportProgress() {
-  if (progress_requests_ == 0 || num_fed_ < watches_.size()) {
+  if (progress_requests_.empty() || num_fed_ < watches_.size()) {
     return;
   }
   const Revision revision = watches_.empty() ? StoreRevision() : port_->feed.revision();
-  if (!watches_.empty() && (revision < min_progress_ ||
-                            (!future_starts_.empty() && revision < *future_starts_.rbegin()))) {
-    return port_->feed.RequestProgress(this);
-  }
-  for (; progress_requests_ > 0; --progress_requests_) {
+  const bool is_valid =
+      watches_.empty() || (revision >= min_progress_ &&
+                           (future_starts_.empty() || revision >= *future_starts_.rbegin()));
+  for (; is_valid && !progress_requests_.empty() && progress_requests_.front() <= revision;
+       progress_requests_.pop_front()) {
     Response message;
     Send(-1, revision, &message);
+  }
+  if (!progress_requests_.empty()) {
+    port_->feed.RequestProgress(this);
   }
 }
 

@@ -122,8 +122,9 @@ class WatchStream final : public Receiver,
   std::optional<LargeRevision> large_revision_;
 
   std::size_t num_fed_ = 0;
-  std::size_t progress_requests_ = 0;      // Not yet answered.
-  Revision min_progress_ = 0;              // The greatest revision that was sent or requested.
+  std::deque<Revision> progress_requests_;  // The store's revision at each open request.
+  Revision min_progress_ =
+      0;  // The greatest revision at which a watch was created or got a message.
   std::multiset<Revision> future_starts_;  // The starts that were ahead of the store.
 };
 

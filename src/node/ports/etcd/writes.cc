@@ -262,18 +262,24 @@ RpcStatus Serve(Job* job, const etcdserverpb::TxnRequest& request,
     op->DeferValues();
     limiter = nullptr;
   }
+  std::shared_ptr<void> permit;
   if (is_read) {
     op->RunAsRead(is_stale);
+    permit = job->port().AcquireLargeResult();
   }
-  return job->StreamResponse(op, limiter, [job, op](Job::Stage stage, ResponseBuilder* builder) {
-    if (stage == Job::Stage::kBegin) {
-      auto* const head = builder->CurrentChunk<etcdserverpb::TxnResponse>();
-      job->FillHeader(op->answer().revision, head->mutable_header());
-      head->set_succeeded(op->succeeded());
-    } else if (stage == Job::Stage::kOutput) {
-      AddTxnResult(op->output_info(), &op->entries(), builder);
-    }
-  });
+  if (permit != nullptr) {
+    op->AllowLargeResult();
+  }
+  return job->StreamResponse(
+      op, limiter, [job, op, permit](Job::Stage stage, ResponseBuilder* builder) {
+        if (stage == Job::Stage::kBegin) {
+          auto* const head = builder->CurrentChunk<etcdserverpb::TxnResponse>();
+          job->FillHeader(op->answer().revision, head->mutable_header());
+          head->set_succeeded(op->succeeded());
+        } else if (stage == Job::Stage::kOutput) {
+          AddTxnResult(op->output_info(), &op->entries(), builder);
+        }
+      });
 }
 
 RpcStatus Serve(Job* job, etcdserverpb::PutRequest& request, etcdserverpb::PutResponse* response) {

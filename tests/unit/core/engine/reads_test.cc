@@ -399,6 +399,7 @@ TEST_F(EngineReadsTest, ASelectorNarrowsChangesAndPreviousValues) {
   EXPECT_EQ(part.entries[0].key + part.previous.at(0).value, "plain");
   EXPECT_EQ(part.entries[1].key + part.previous.at(1).value, "both1");
   EXPECT_EQ(selector->last_read, part.revision);
+  EXPECT_EQ(watches_.size(), 2U) << "its watches also count between its calls";
 }
 
 TEST_F(EngineReadsTest, UnselectedChangesNeitherEndNorExtendAWait) {
@@ -436,15 +437,16 @@ TEST_F(EngineReadsTest, ACallWithASelectorFailsAtARestoreAndDoesNotWaitForTheInd
   EXPECT_EQ(std::get<api::Answer>(host_.replies.at(2)).code, Code::kCompacted);
 }
 
-TEST_F(EngineReadsTest, OnlyAPortOfTheNodeGetsALargeResultOfAReadAtOnce) {
+TEST_F(EngineReadsTest, AReadGetsALargeResultAtOnceOnlyIfItAllowsThat) {
   for (const char* const key : {"a", "b", "c"}) {
     Apply({.key = key, .value = std::string(kMaxTxnResultBytes / 2, 'v')});
   }
-  const api::RangeCall read{
+  api::RangeCall read{
       .stale = true,
       .transaction = api::EncodeTransaction({.then = {api::TxnGet{.keys = {"a", "d"}}}})};
   Ask(1, read);
-  host_.Defer({.address = {.call_id = 2}, .body = read, .takes_large_parts = true});
+  read.allows_large_result = true;
+  Ask(2, read);
   Turn();
   const auto entries = [this](std::uint64_t id) {
     const std::string& result = std::get<api::Answer>(host_.replies.at(id)).value;

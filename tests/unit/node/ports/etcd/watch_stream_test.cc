@@ -256,11 +256,23 @@ class WatchStreamTest : public ::testing::Test {
                !(range->reports_progress && part.revision > range->revision)) {
       return std::nullopt;
     }
-    if (const auto* const part = std::get_if<api::RangePart>(&*reply)) {
+    if (auto* const part = std::get_if<api::RangePart>(&*reply)) {
+      if (range->selector && !LimitFeed(*range, part)) {
+        return std::nullopt;
+      }
+      own_reads_ += range->selector ? 0 : 1;
       changes_ += static_cast<int>(part->entries.size());
     }
     ++replies_;
     return reply;
+  }
+
+  /// Ends the feed's part at `feed_limit_`. Returns false if the feed is there already.
+  bool LimitFeed(const api::RangeCall& call, api::RangePart* part) const {
+    const Revision limit = feed_limit_;
+    std::erase_if(part->entries, [limit](const auto& change) { return change.revision > limit; });
+    part->revision = std::min(part->revision, limit);
+    return call.revision < limit;
   }
 
   using Texts = std::map<std::int64_t, std::string>;
@@ -272,6 +284,8 @@ class WatchStreamTest : public ::testing::Test {
   std::atomic<bool> waits_ = true;        // False: each wait for changes runs out at once.
   std::atomic<Revision> compacted_ = 0;
   std::atomic<int> replies_ = 0;
+  std::atomic<Revision> feed_limit_ = ~Revision{0};
+  std::atomic<int> own_reads_ = 0;
   std::atomic<int> changes_ = 0;  // In all replies.
   static constexpr Revision kPrunedRevision = 1000;
   std::atomic<int> reads_before_prune_ = 0;  // Counts the reads from the key "large/".
@@ -355,6 +369,39 @@ TEST_F(WatchStreamTest, FedWatchesShareOneReadAndGetOnlyTheirOwnEvents) {
   EXPECT_FALSE(texts.contains(kWatches));
   EXPECT_EQ(texts.at(kWatches + 1), "a=1@2 a=2@3(1) ");
   EXPECT_LT(replies_ - replies, 10);
+}
+
+TEST_F(WatchStreamTest, ALaterRequestForProgressDoesNotDelayAnEarlierOne) {
+  Send({Key("a")});
+  Events();
+  feed_limit_ = 1;
+  for (int i = 0; i < 3; ++i) {
+    Put("other", "v");
+    Send({Progress()});
+  }
+  for (Revision revision = 2; revision <= 4; ++revision) {
+    feed_limit_ = revision;
+    EXPECT_EQ(UntilProgress(static_cast<std::ptrdiff_t>(revision)).back().header().revision(),
+              revision);
+  }
+}
+
+TEST_F(WatchStreamTest, AFeedThatLagsDropsOnlyTheWatchesWithChanges) {
+  Send({Key("busy"), Key("quiet")});
+  Events();
+  feed_limit_ = 1;
+  Put("busy", "v");
+  // The feed stays one revision behind, until the busy watch reads by itself.
+  while (own_reads_ == 0) {
+    Put("busy", "v");
+    const std::size_t messages = Messages(0).size();
+    ++feed_limit_;
+    Await([&] { return client_->messages.size() > messages || own_reads_ > 0; });
+  }
+  feed_limit_ = ~Revision{0};
+  const Texts texts = Events();
+  EXPECT_EQ(std::ranges::count(texts.at(0), '@'), bridge_.facts().revision - 1);
+  EXPECT_LE(own_reads_, 2);
 }
 
 TEST_F(WatchStreamTest, AFailureOfTheFeedCostsNoEvent) {
