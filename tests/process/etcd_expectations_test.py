@@ -11,6 +11,7 @@ from pathlib import Path
 from harness.case import ProcessTest
 from harness.cluster import wait_until
 from harness.etcd_port import EtcdPort, b64
+from harness.grpc_connection import GrpcConnection, field
 
 
 def read_txn(key, **options):
