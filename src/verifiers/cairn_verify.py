@@ -830,7 +830,7 @@ def _normalize_text(data: bytes) -> str:
 def _parse_trust_anchors(cluster_key: str, recoveries: Iterable[str]) -> tuple[str, set[str]]:
     key, *names = (word.strip("\ufeff \t\r\n") for word in (cluster_key, *recoveries))
     if not re.fullmatch("cairn/[0-9a-f]{64}", key):
-        raise UsageError("give the cluster key: the line cairn/... that `cairn key` prints")
+        raise UsageError("give the whole cluster key: cairn/ and 64 hex digits, from `cairn key`")
     if not all(re.fullmatch("[0-9]{1,99}:[0-9a-fA-F]{64}", name) for name in names):
         raise UsageError("a recovery is written SLOT:HASH, as `cairn restore` prints it")
     return key, {name.lower().lstrip("0") for name in names}

@@ -735,7 +735,8 @@ function readOlderRoot(reader) {
 async function verifyProof(file, clusterKey, recoveries, acceptsAll = false) {
   const [key, ...names] = [clusterKey ?? '', ...recoveries].map(trim);
   if (!/^cairn\/[0-9a-f]{64}$/.test(key)) {
-    throw new TypeError('Give the cluster key: the line cairn/… that `cairn key` prints.');
+    throw new TypeError(key ? 'The cluster key is cut short or mistyped: `cairn key` prints cairn/ and 64 hex digits in lower case.'
+      : 'Give the cluster key: the line cairn/… that `cairn key` prints.');
   }
   if (!names.every((name) => /^[0-9]+:[0-9a-f]{64}$/i.test(name))) {
     throw new TypeError('A recovery is written SLOT:HASH, as `cairn restore` prints it.');

@@ -101,6 +101,13 @@ class InTheBrowser(verifier_case.AuditorsForm):
             self.reads("#verdicts", text)
         self.picture("verdicts")
 
+    def test_a_file_that_changes_loses_its_verdict_when_the_user_returns(self) -> None:
+        chain = Chain()
+        self.assertEqual(self.choose({"head.proof": chain.head_file(40)}, chain.origin), ["holds"])
+        (self.folder / "head.proof").write_text("garbage")
+        self.browser.run("dispatchEvent(new Event('focus'))")
+        self.reads("#summary:not(.holds)", "has changed or can't be read: choose it again")
+
     def test_a_very_long_value_is_saved_whole(self):
         value = "x" * 100_000 + "DENIED"
         chain, saved = Chain(color=value.encode()), self.folder / "value.txt"
@@ -121,6 +128,9 @@ class InTheBrowser(verifier_case.AuditorsForm):
             self.reads(".fails", text)
         self.reads(".rewrite", 'del "log/2"')
         self.picture("story")
+        revision, key = re.findall(r'the key ("log/2") was \w+ at revision (\d+)', finding)[0][::-1]
+        self.browser.type("#accept-change", f"{revision}:{key}")
+        self.reads("#verdicts", "accepted overwrites and deletes: 1")
 
     def test_an_auditor_gives_the_key_and_accepts_a_recovery(self):
         chain = Chain(color=MARKUP.encode())
@@ -133,7 +143,7 @@ class InTheBrowser(verifier_case.AuditorsForm):
         self.reads("#verdicts", "no such key existed")
         self.picture("statements")
         self.assertEqual(self.choose(files, "cairn/"), [""] * 3)
-        self.reads("#verdicts", "Give the cluster key")
+        self.reads("#verdicts", "The cluster key is cut short")
         self.assertEqual(self.choose(files, chain.origin), ["limited", "limited", "fails"])
         self.reads("#verdicts", MARKUP)
         self.picture("verify")

@@ -89,6 +89,29 @@ class AuditorsForm(ProcessTest):
                     })""", selector), (size, selector))
                 self.picture(f"forged-{size[0]}-{selector.strip('#[]')}", whole=False)
 
+    def test_a_file_that_is_chosen_again_is_read_again_and_replaces_its_entry(self) -> None:
+        chain = Chain(color=b"green")
+        self.assertEqual(self.choose({"put.proof": chain.early()}, chain.origin), ["limited"])
+        for value, verdict in (("green", "limited"), ("greener", "fails")):
+            (self.folder / "value").write_text(value)
+            self.pick("#value", "value")
+            self.reads(f"section.{verdict}", "value" if verdict == "fails" else "from a file")
+        (self.folder / "put.proof").write_text("garbage")
+        self.pick("#files", "put.proof")
+        self.reads("#summary.fails", "not a proof file")
+        self.assertEqual(self.browser.run("return document.querySelectorAll('section').length"), 1)
+
+    def test_long_names_leave_the_verdict_in_the_bar_of_a_phone(self) -> None:
+        name = "the-proof-of-the-month-of-september-" * 4
+        self.choose({name: "garbage"}, Chain().origin, (360, 640))
+        self.picture("long-name", whole=False)
+        self.assertTrue(self.browser.run("""
+            const title = document.querySelector('#summary b'), range = document.createRange();
+            range.selectNodeContents(title.lastChild);
+            const { right, bottom } = [...range.getClientRects()].at(-1);
+            return title.textContent.endsWith('does not hold')
+              && title.contains(document.elementFromPoint(right - 2, bottom - 2))"""))
+
     def test_a_value_with_a_line_break_is_given_as_a_file_or_typed(self) -> None:
         digest = hashlib.sha256(b"a record").hexdigest() + "  -\n"
         chain = Chain(color=digest.encode())
