@@ -214,8 +214,8 @@ struct TracePart {
   Micros time = 0;         ///< Time of day, by the node's clock.
   bool gap = false;        ///< Events are missing before the first one.
   std::vector<TraceEvent> events = {};
-  /// If the process ends after the last event: "before sync", "after sync", "failProcess", "wipe" or
-  /// "restart", and the time of day.
+  /// If the process ends after the last event: "before sync", "after sync", "failProcess", "wipe",
+  /// "restart" or "stop", and the time of day.
   std::string crash = {};
   Micros crash_time = 0;
   /// For kTraceReplay, if the node has started within the requested time: what it found on its disk, as JSON.

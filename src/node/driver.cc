@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/ops/write.h"
 #include "base/common/limits.h"
 #include "base/system/clock.h"
 
@@ -11,6 +12,16 @@ namespace {
 
 /// Commits run in the background if they usually take this long.
 constexpr Micros kSlowCommit = 1'000;
+
+/// An injected crash waits for a vote or a block, however long the user takes to cause one. It
+/// ignores a fence, which a client sends by itself before the write that the user means.
+bool MayCrashAt(const replica::LedgerWrite& write) {
+  const auto has_only_fences = [](const BlockPtr& block) {
+    return !block->requests.empty() && std::ranges::all_of(block->requests, ops::IsFence);
+  };
+  return !write.is_idle && (!write.only_appends || write.blocks.empty() ||
+                            !std::ranges::all_of(write.blocks, has_only_fences));
+}
 
 }  // namespace
 
@@ -97,8 +108,7 @@ bool Driver::BeginCommit(const replica::LedgerWrite& write) {
     background_.Begin(write, stops_.DiskDelay());
     return true;
   }
-  // An injected crash waits for a vote or a block, however long the user takes to cause one.
-  if (!write.is_idle) {
+  if (stops_.is_crash_armed() && MayCrashAt(write)) {
     stops_.BeforeCommit();
   }
   const Micros began = system::MonotonicNow();
@@ -115,7 +125,7 @@ Micros Driver::EndCommit(const replica::LedgerWrite& write) {
   took_.reset();
   usual_commit_ = (7 * usual_commit_ + std::min(took, 2 * kSlowCommit)) / 8;
   hooks_.on_commit(write, took);
-  if (!is_in_background_ && !write.is_idle) {
+  if (!is_in_background_ && stops_.is_crash_armed() && MayCrashAt(write)) {
     stops_.AfterCommit();
   }
   return took;

@@ -82,6 +82,7 @@ ports::StartFacts MakeStartFacts(const DurableState& durable) {
       .accepted = durable.recovered.head.accepted,
       .decided = durable.recovered.head.decided,
       .saved_state = durable.start.saved_state,
+      .from_checkpoint = durable.start.loaded_checkpoint,
       .replayed = durable.recovered.head.decided - durable.start.saved_state,
       .keys = durable.start.counted_all_keys ? std::optional(durable.start.keys) : std::nullopt};
 }

@@ -109,7 +109,10 @@ Service::Hooks Node::ServiceHooks() {
 Driver::Hooks Node::DriverHooks() {
   return {
       .on_answer = std::bind_front(&Service::Answer, &service_),
-      .on_send = std::bind_front(&Trace::OnSend, &trace_),
+      .on_send =
+          [this](std::span<const replica::Outbound> messages) {
+            trace_.OnSend(messages, peers_->next_message_id());
+          },
       .on_commit = std::bind_front(&Node::OnCommit, this),
       .on_history = std::bind_front(&HeadSigner::HandleEffects, &signer_),
       .on_files = std::bind_front(&Node::OnFileEffects, this),
@@ -270,7 +273,7 @@ void Node::ReceiveMessages(Micros began) {
       continue;
     }
     replica_.Step(*message);
-    trace_.OnMessage(*message);
+    trace_.OnMessage(*message, peers_->received_message_id());
     events_.OnMessage(*message);
     if (const auto* const beat = std::get_if<paxos::Heartbeat>(&message->message)) {
       etcd_metrics_->OnHeartbeat(message->from, *beat, start_time_, replica_now_);

@@ -59,8 +59,9 @@ class Node {
     return reason && reason->kind == replica::ExitReason::Kind::kInstalled;
   }
 
-  /// Delivers the last events to the clients of the trace. Requires: restart_reason() is set.
-  void EndTrace() { service_.DeliverLastTrace(is_wiped() ? "wipe" : "restart"); }
+  /// Delivers the last events to the clients of the trace. `when` is as in api::TracePart::crash.
+  /// Requires: the node runs no further turn.
+  void EndTrace(const char* when) { service_.DeliverLastTrace(when); }
 
   /// Starts a graceful shutdown. Keep calling RunOnce until IsShutdownDone.
   void BeginShutdown() { shutdown_.Begin(system::MonotonicNow()); }

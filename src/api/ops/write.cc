@@ -13,6 +13,10 @@ constexpr Micros kMaxPollInterval = 10'000;
 
 }  // namespace
 
+bool IsFence(const Request& request) {
+  return request.op == cairn::Op::kTxn && request.value == api::EncodeTransaction({});
+}
+
 Write::Write(Session* session, Request request, const Timeouts& timeouts)
     : Op(timeouts), session_(session), call_(api::Write{std::move(request)}) {
   this->request().client = 0;

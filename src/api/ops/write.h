@@ -12,6 +12,9 @@
 
 namespace cairn::ops {
 
+/// Returns true for the empty transaction with which a Write fences an old session (session.h).
+[[nodiscard]] bool IsFence(const Request& request);
+
 class Write final : public Op {
  public:
   /// Only the request's op, key and value must be set. The session must outlive the write.

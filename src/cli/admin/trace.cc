@@ -123,7 +123,7 @@ Status TraceRunner::Prepare(const TraceArgs& args, const GlobalOptions& global) 
 Status TraceRunner::SaveRecording() {
   // The nodes may still have events from just before the signal.
   const Micros until = now_() + kTraceDrainTime;
-  while (now_() < until && recording_->size() < TraceRecording::kMaxEvents) {
+  while (now_() < until && !recording_->is_full()) {
     for (const FeedEvent& event : feed_->Poll()) {
       recording_->Add(event);
     }
@@ -131,9 +131,8 @@ Status TraceRunner::SaveRecording() {
   recording_->ReadDirectories();
   const std::string html = recording_->Html();
   CAIRN_RETURN_IF_ERROR(offline::WriteOutput(html_path_, RecordingKind(html), html));
-  *streams_.err << (recording_->size() < TraceRecording::kMaxEvents ? ""
-                                                                    : "the recording is full; ")
-                << "saved " << recording_->size() << " events in " << html_path_
+  *streams_.err << (recording_->is_full() ? "the recording is full; " : "") << "saved "
+                << recording_->size() << " events in " << html_path_
                 << ", which contains keys and values; open it in a browser\n";
   return Status::Ok();
 }
@@ -157,8 +156,7 @@ Status TraceRunner::Run() {
       return Status::Unavailable(text::NodesText(nodes_) + " of " + cluster_.path +
                                  " did not answer; start them with `cairn server ID`");
     }
-    if (recording_ &&
-        (process::TakeInterrupt() != 0 || recording_->size() >= TraceRecording::kMaxEvents)) {
+    if (recording_ && (process::TakeInterrupt() != 0 || recording_->is_full())) {
       return SaveRecording();
     }
     Print(merger_.TakeReady(now_()));

@@ -49,6 +49,9 @@ void TraceRecording::AddPart(NodeId node, const api::TracePart& part) {
   if (state.run_id != part.life && (state.run_id != 0 || start.is_object())) {
     start = start.is_object() ? start : text::Json{{"time", start_time}};
     start["verb"] = "start";
+    if (state.is_up) {
+      Append(node, {{"verb", "silent"}, {"time", state.last_seen}});
+    }
     Append(node, std::move(start));
   } else if (state.has_crashed) {
     return;
@@ -109,7 +112,10 @@ void TraceRecording::ReadDirectories() {
 }
 
 std::string TraceRecording::Html() const {
-  text::Json data{{"name", cluster_.name}, {"ids", text::Json::array()}, {"events", events_}};
+  text::Json data{{"name", cluster_.name},
+                  {"ids", text::Json::array()},
+                  {"events", events_},
+                  {"ends_early", is_full()}};
   for (const auto& [node, state] : nodes_) {
     data["ids"].push_back(node);
   }

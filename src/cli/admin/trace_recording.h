@@ -27,6 +27,7 @@ class TraceRecording {
   /// Records the disk state of each node that is down, if its default data directory is local.
   void ReadDirectories();
   [[nodiscard]] std::size_t size() const { return events_.size(); }
+  [[nodiscard]] bool is_full() const { return size() >= kMaxEvents; }
   /// Returns a self-contained page.
   [[nodiscard]] std::string Html() const;
 

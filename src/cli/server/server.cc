@@ -226,6 +226,12 @@ Result<node::DurableState> StartUpWithLogging(const ServerArgs& args,
                          [&monitor] { monitor.Poll(); }});
 }
 
+void LogConsoleTrace(node::Node* node) {
+  for (const api::TraceEvent& event : node->trace().TakeConsoleEvents()) {
+    LogTrace(event);
+  }
+}
+
 /// Runs the node until it is asked to stop or must restart. Returns true for a stop, which wins.
 bool Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manager) {
   // Never freed, because the console thread may be waiting on it.
@@ -240,9 +246,7 @@ bool Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
     if (signals.TakeReload()) {                      // The SIGHUP may have arrived during startup.
       manager->NotifyReloaded(node->Reload().ok());  // Reload logs its own result.
     }
-    for (const api::TraceEvent& event : node->trace().TakeConsoleEvents()) {
-      LogTrace(event);
-    }
+    LogConsoleTrace(node);
   }
   return quit;
 }
@@ -265,6 +269,7 @@ void DrainNode(node::Node* node, Signals& signals) {
   node->BeginShutdown();
   for (bool forced = false; !forced && !node->IsShutdownDone() && !node->restart_reason();) {
     forced = node->RunOnce({signals.fd()}) && signals.TakeStop();
+    LogConsoleTrace(node);
   }
 }
 
@@ -349,7 +354,7 @@ int RunServer(const ServerArgs& args) {
   node.value()->trace().SetConsoleKinds(args.trace.empty() ? 0 : trace.value());
   const bool must_stop = Serve(node->get(), args.id, signals, &manager);
   if (const auto& why = node.value()->restart_reason(); why && !must_stop) {
-    node.value()->EndTrace();
+    node.value()->EndTrace(node.value()->is_wiped() ? "wipe" : "restart");
     RestartServer(*node.value(), *why);
   }
   manager.NotifyStopping();
@@ -358,6 +363,7 @@ int RunServer(const ServerArgs& args) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
     RestoreFilesAndExit();
   }
+  node.value()->EndTrace("stop");
   {
     // Close the ports before the flush, so that no client waits on a port that nobody serves.
     const std::unique_ptr<node::Node> closed = std::move(node).value();

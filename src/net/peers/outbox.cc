@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/common/limits.h"
+#include "base/system/clock.h"
 #include "base/system/log_context.h"
 #include "net/peers/multipart.h"
 #include "net/wire/local_user.h"
@@ -67,7 +68,9 @@ Outbox::Outbox(PeerHeader header, SocketSet* sockets, const Membership* membersh
       sockets_(sockets),
       membership_(membership),
       links_(links),
-      limiter_(limiter) {}
+      limiter_(limiter),
+      // A random start keeps the ids of process runs apart. JavaScript's numbers have 53 bits.
+      next_message_id_((system::RandomBits() >> 12) + 1) {}
 
 void Outbox::SetKeys(std::optional<keys::LinkKeys> own_keys, bool plain) {
   keys_ = std::move(own_keys);
@@ -397,15 +400,18 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
   header_.stamp = stamp;
   for (auto& [id, peer] : peers_) {
     for (Batch& batch : batches_) {
-      batch.clear();
+      batch.messages.clear();
+      batch.ids.clear();
     }
-    for (const replica::Outbound& message : messages) {
-      if (message.to == id) {
-        batches_[Index(replica::LaneOf(message.message))].push_back(&message.message);
+    for (std::size_t i = 0; i < messages.size(); ++i) {
+      if (messages[i].to == id) {
+        Batch& batch = batches_[Index(replica::LaneOf(messages[i].message))];
+        batch.messages.push_back(&messages[i].message);
+        batch.ids.push_back(next_message_id_ + i);
       }
     }
     for (const replica::Lane lane : {replica::Lane::kQuick, replica::Lane::kLarge}) {
-      if (!batches_[Index(lane)].empty()) {
+      if (!batches_[Index(lane)].messages.empty()) {
         header_.seen = seen_of(id);
         const std::uint64_t before = unsent_;
         SendBatch(peer, peer.DealerOf(lane), batches_[Index(lane)]);
@@ -413,10 +419,10 @@ void Outbox::Send(std::span<const replica::Outbound> messages, const replica::St
       }
     }
   }
+  next_message_id_ += messages.size();
 }
 
-void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
-                       std::span<const replica::Message* const> batch) {
+void Outbox::SendBatch(const Peer& peer, Dealer* dealer, const Batch& batch) {
   const NodeId id = peer.id;
   AnnounceLinkFault(peer, dealer);
   if (links_->IsCut(id)) {
@@ -424,11 +430,11 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
   }
   // Checked before encoding, so that no work is spent on a node that is down.
   if (dealer == nullptr) {
-    unsent_ += batch.size();
+    unsent_ += batch.messages.size();
     return;
   }
   header_.to = id;
-  std::span<const replica::Message* const> rest = batch;
+  std::span<const replica::Message* const> rest = batch.messages;
   while (!rest.empty()) {
     if (dealer->pending_bytes() >=
         (replica::IsRetransmitted(*rest.front()) ? kMaxPeerQueueBytes : kHardQueueLimit)) {
@@ -437,8 +443,8 @@ void Outbox::SendBatch(const Peer& peer, Dealer* dealer,
       continue;
     }
     zmq::message_t frame;
-    const Result<std::size_t> encoded =
-        encoder_.Encode(header_, rest, dealer->queued().InFrame(frame));
+    const Result<std::size_t> encoded = encoder_.Encode(
+        header_, rest, dealer->queued().InFrame(frame), std::span(batch.ids).last(rest.size()));
     if (!encoded.ok()) {
       ++unsent_;
       const system::ScopedLogPeers log_peer{id};

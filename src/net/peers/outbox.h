@@ -70,6 +70,7 @@ class Outbox {
   /// Implements PeerNetwork::Send. Skips unknown nodes, and links cut by a fault (links.h).
   void Send(std::span<const replica::Outbound> messages, const replica::Stamp& stamp,
             const std::function<replica::SeenStamp(NodeId)>& seen_of);
+  [[nodiscard]] std::uint64_t next_message_id() const { return next_message_id_; }
   /// Sends the peer a pending notice that the link was cut or restored, if that is possible now.
   void AnnounceLinkFault(NodeId id);
   /// Sends the peer the reason why this node ignores it, if that is possible now.
@@ -128,7 +129,10 @@ class Outbox {
     /// Returns the dealer for this lane of the best route, or null if the lane is not open.
     [[nodiscard]] Dealer* DealerOf(replica::Lane lane) const;
   };
-  using Batch = std::vector<const replica::Message*>;
+  struct Batch {
+    std::vector<const replica::Message*> messages;
+    std::vector<std::uint64_t> ids;
+  };
 
   void Tick(Peer* peer);
   void Tick(Route* route, Connection* connection);
@@ -139,7 +143,7 @@ class Outbox {
   bool ReadReplies(Route* route, Dealer* dealer);
   bool ReadReply(Route* route, Dealer* dealer, std::string_view frame);
   void AnnounceLinkFault(const Peer& peer, Dealer* dealer);
-  void SendBatch(const Peer& peer, Dealer* dealer, std::span<const replica::Message* const> batch);
+  void SendBatch(const Peer& peer, Dealer* dealer, const Batch& batch);
   /// Returns false if `dealer` is null or does not accept the frame.
   template <typename Body>
   bool SendNow(const Peer& peer, Dealer* dealer, const Body& body);
@@ -161,6 +165,7 @@ class Outbox {
   PeerEncoder encoder_;
   PeerDecoder decoder_;
   std::array<Batch, 2> batches_;  // For one peer, by lane.
+  std::uint64_t next_message_id_;
   std::uint64_t unsent_ = 0;
   Traffic traffic_;
   std::map<NodeId, SendStats> stats_;

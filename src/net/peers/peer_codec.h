@@ -49,10 +49,11 @@ class PeerEncoder {
 
   /// Writes a frame with the first of the messages: as many as belong into one frame (kMaxBatch,
   /// kBatchBytes), but at least one. Returns their number. Usage if the first message is larger
-  /// than kMaxPeerFrameBytes. Requires: there is at least one message.
+  /// than kMaxPeerFrameBytes. Requires: there is at least one message, and `ids` is empty or has an
+  /// id for each.
   Result<std::size_t> Encode(const PeerHeader& header,
                              std::span<const replica::Message* const> messages,
-                             const Allocate& allocate);
+                             const Allocate& allocate, std::span<const std::uint64_t> ids = {});
   Status Encode(const PeerHeader& header, const LinkFault& fault, const Allocate& allocate);
   Status Encode(const PeerHeader& header, const Unheeded& why, const Allocate& allocate);
   Status Encode(const PeerHeader& header, const AskEcho& ask, const Allocate& allocate);
@@ -80,6 +81,8 @@ class PeerDecoder {
   /// Returns the next message, with every field checked and every block verified. Usage, with the
   /// reason, if the message is invalid; the other messages are not affected. Requires: left() > 0.
   Result<PeerBody> Next();
+  /// Returns the id of the message that Next has returned last, or 0 if it has none.
+  [[nodiscard]] std::uint64_t last_id() const;
   /// Drops the remaining messages of the frame.
   void Skip();
 

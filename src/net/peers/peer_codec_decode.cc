@@ -392,6 +392,7 @@ struct PeerDecoder::Impl {
   FrameArena arena;
   PeerEnvelope* envelope = nullptr;  // In the arena; null: there are no more messages.
   int next = 0;
+  std::uint64_t last_id = 0;
 };
 
 PeerDecoder::PeerDecoder() : impl_(std::make_unique<Impl>()) {}
@@ -422,11 +423,14 @@ std::size_t PeerDecoder::left() const {
              : static_cast<std::size_t>(impl_->envelope->messages_size() - impl_->next);
 }
 
+std::uint64_t PeerDecoder::last_id() const { return impl_->last_id; }
+
 void PeerDecoder::Skip() { impl_->envelope = nullptr; }
 
 Result<PeerBody> PeerDecoder::Next() {
   CAIRN_CHECK(left() > 0, "a message that is taken is left");
   FieldCheck check;
+  impl_->last_id = impl_->envelope->messages(impl_->next).id();
   PeerBody body = TakeBody(*impl_->envelope->mutable_messages(impl_->next++), check);
   if (!check.ok()) {
     return check.status();

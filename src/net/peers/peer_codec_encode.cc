@@ -347,7 +347,8 @@ PeerEncoder::~PeerEncoder() = default;
 
 Result<std::size_t> PeerEncoder::Encode(const PeerHeader& header,
                                         std::span<const replica::Message* const> messages,
-                                        const Allocate& allocate) {
+                                        const Allocate& allocate,
+                                        std::span<const std::uint64_t> ids) {
   CAIRN_CHECK(!messages.empty(), "a frame has a message");
   auto* envelope = impl_->arena.New<PeerEnvelope>();
   BlockLoan loan;
@@ -360,6 +361,7 @@ Result<std::size_t> PeerEncoder::Encode(const PeerHeader& header,
       break;
     }
     PeerMessage* message = envelope->add_messages();
+    message->set_id(ids.empty() ? 0 : ids[taken]);
     std::visit([&](const auto& body) { Put(body, *message, loan); }, *messages[taken]);
     ++taken;
   }

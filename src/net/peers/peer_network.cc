@@ -454,6 +454,9 @@ void PeerNetwork::Send(const replica::Outbound& message, const replica::Stamp& s
   Send({&message, 1}, stamp, [&](NodeId) { return seen; });
 }
 
+std::uint64_t PeerNetwork::next_message_id() const { return impl_->outbox->next_message_id(); }
+std::uint64_t PeerNetwork::received_message_id() const { return impl_->peer_decoder.last_id(); }
+
 const std::vector<NodeId>& PeerNetwork::peers() const { return impl_->dialled; }
 std::size_t PeerNetwork::AnswerRoom(NodeId peer) const {
   return impl_->outbox->AnswerCapacity(peer);

@@ -104,6 +104,10 @@ class PeerNetwork final : public Port {
             const std::function<replica::SeenStamp(NodeId)>& seen_of);
   void Send(const replica::Outbound& message, const replica::Stamp& stamp,
             const replica::SeenStamp& seen);
+  /// Returns the id of the next message to be sent. The messages of a Send get consecutive ids.
+  [[nodiscard]] std::uint64_t next_message_id() const;
+  /// Returns the sender's id for the message that Next has just returned, or 0 if it has none.
+  [[nodiscard]] std::uint64_t received_message_id() const;
   /// The peers that have an address, ascending.
   [[nodiscard]] const std::vector<NodeId>& peers() const;
   /// Replaces PeerNetworkOptions::peers. Only the connections of addresses and keys that are gone close.

@@ -169,6 +169,7 @@ void Trace::RecordCall(engine::InboundCall* call) {
 }
 
 void Trace::OnReply(const engine::ReturnAddress& to, const api::ReplyBody& body, bool is_awaited) {
+  RecordDecided(0);  // This node's own sync may have completed the majority.
   const auto id = open_writes_.extract({to.port, to.connection, to.call_id});
   const auto* const answer = std::get_if<api::Answer>(&body);
   if (!id.empty() && answer != nullptr && Admit(TraceEventType::kReply)) {
@@ -218,22 +219,28 @@ void Trace::RecordApplied() {
   }
 }
 
-void Trace::RecordReceived(const replica::Inbound& message) {
+void Trace::RecordReceived(const replica::Inbound& message, std::uint64_t id) {
   TraceEvent event = MakeTraceEvent(message.message);
   event.from = message.from;
   event.refusal = replica_->refusal();
-  AppendIfAdmitted(event);
-  RecordDecided(message.from);
+  AppendMessage(event, id);
+  // A vote reports no decision: its receiver counts it.
+  const auto* const vote = std::get_if<paxos::Accepted>(&message.message);
+  if (vote != nullptr && vote->ballot.node == message.from) {
+    leaders_vote_ = *vote;
+  }
+  RecordDecided(vote != nullptr ? 0 : message.from);
   RecordRole();
 }
 
-void Trace::RecordSent(std::span<const replica::Outbound> messages) {
+void Trace::RecordSent(std::span<const replica::Outbound> messages, std::uint64_t first_id) {
   RecordDecided(0);
+  std::uint64_t id = first_id;
   for (const replica::Outbound& message : messages) {
     TraceEvent event = MakeTraceEvent(message.message);
     event.to = message.to;
     event.link_cut = is_cut_(message.to);
-    AppendIfAdmitted(event);
+    AppendMessage(event, id++);
   }
 }
 
@@ -264,6 +271,8 @@ void Trace::RecordDecided(NodeId from) {
   event.slot = decided;
   if (replica_->leading()) {
     event.accepted_by = replica_->AcceptedBy(decided);
+  } else if (from == 0 && leaders_vote_.ballot == event.ballot && leaders_vote_.tip >= decided) {
+    event.accepted_by = 1U << event.ballot.node | 1U << durable_->directory.identity().node;
   } else {
     event.from = from;
   }
@@ -343,8 +352,9 @@ bool Trace::Admit(TraceEventType type) {
   return false;
 }
 
-void Trace::AppendIfAdmitted(TraceEvent event) {
+void Trace::AppendMessage(TraceEvent event, std::uint64_t id) {
   if (Admit(event.type)) {
+    event.detail = IsRecordingReplay() && id != 0 ? text::Dump({{"message_id", id}}) : "";
     Append(std::move(event));
   }
 }

@@ -39,15 +39,16 @@ class Trace {
       RecordCall(call);
     }
   }
-  /// Call it after the replica has handled the message.
-  void OnMessage(const replica::Inbound& message) {
+  /// Call it after the replica has handled the message. `id` is the sender's id for it, or 0.
+  void OnMessage(const replica::Inbound& message, std::uint64_t id) {
     if (kinds_ != 0) {
-      RecordReceived(message);
+      RecordReceived(message, id);
     }
   }
-  void OnSend(std::span<const replica::Outbound> messages) {
+  /// The messages have consecutive ids.
+  void OnSend(std::span<const replica::Outbound> messages, std::uint64_t first_id) {
     if (kinds_ != 0) {
-      RecordSent(messages);
+      RecordSent(messages, first_id);
     }
   }
   void OnSync(const replica::LedgerWrite& write, Micros took) {
@@ -94,11 +95,11 @@ class Trace {
   /// Calls RecordState if the promise, the leadership or the members have changed.
   void RecordRole();
   void RecordApplied();
-  void RecordReceived(const replica::Inbound& message);
-  void RecordSent(std::span<const replica::Outbound> messages);
+  void RecordReceived(const replica::Inbound& message, std::uint64_t id);
+  void RecordSent(std::span<const replica::Outbound> messages, std::uint64_t first_id);
   void RecordSync(const replica::LedgerWrite& write, Micros took);
   /// Adds an event if more blocks are decided than at the last call. `from` is the peer whose
-  /// message caused that, or 0.
+  /// message reported that, or 0.
   void RecordDecided(NodeId from);
   /// Removes the values from the buffered requests if the chain was pruned since the last call.
   void ErasePrunedValues();
@@ -106,7 +107,7 @@ class Trace {
   void ResetCounts();
   /// Counts an event against its rate limit, and returns true if it should be recorded.
   [[nodiscard]] bool Admit(api::TraceEventType type);
-  void AppendIfAdmitted(api::TraceEvent event);
+  void AppendMessage(api::TraceEvent event, std::uint64_t id);
   void Append(api::TraceEvent event);
   /// Returns the number of the oldest buffered event.
   [[nodiscard]] std::uint64_t first() const { return last_ + 1 - events_.size(); }
@@ -138,6 +139,7 @@ class Trace {
   std::array<Count, 5> counts_;     // By kind.
   Micros counted_since_ = 0;
   Slot decided_ = 0;
+  paxos::Accepted leaders_vote_;  // The last one received. With it, a follower may decide (R5).
   Slot applied_ = 0;
   Slot base_ = 0;
   std::uint64_t erased_ = 0;  // The events up to this number have no values.

@@ -7,6 +7,7 @@
 #include "api/json/block_json.h"
 #include "api/json/status_json.h"
 #include "api/operation.h"
+#include "api/ops/write.h"
 #include "base/common/coding.h"
 #include "base/text/text.h"
 
@@ -45,7 +46,11 @@ std::string RequestId(ClientId client, Sequence sequence) {
 }
 
 std::string RequestDetail(const std::string& id, const Request& request) {
-  return text::Dump({{"id", id}, {"request", json::RequestSummary(request)}});
+  text::Json summary = json::RequestSummary(request);
+  if (ops::IsFence(request)) {
+    summary["op"] = "fence";
+  }
+  return text::Dump({{"id", id}, {"request", std::move(summary)}});
 }
 
 std::string ReplyDetail(const std::string& id, const api::Answer& answer, bool is_awaited,

@@ -51,6 +51,7 @@ text::Json StartJson(const StartFacts& start) {
           {"accepted", json::BallotJson(start.accepted)},
           {"decided", start.decided},
           {"saved_state", start.saved_state},
+          {"from_checkpoint", start.from_checkpoint},
           {"replayed", start.replayed},
           {"keys", start.keys ? text::Json(*start.keys) : text::Json(nullptr)}};
 }

@@ -38,8 +38,9 @@ struct StartFacts {
   Ballot promised = {};
   Ballot accepted = {};
   Slot decided = 0;
-  Slot saved_state = 0;  ///< The slot of the state onto which blocks were replayed.
-  Slot replayed = 0;     ///< The number of replayed blocks.
+  Slot saved_state = 0;          ///< The slot of the state onto which blocks were replayed.
+  bool from_checkpoint = false;  ///< That state came from the checkpoint.
+  Slot replayed = 0;             ///< The number of replayed blocks.
   std::optional<std::uint64_t> keys = {};  ///< Count after the replay; empty if it took too long.
 };
 

@@ -467,15 +467,17 @@ void ServeWrite(RequestContext& context) {
   write.key = context.request().Parameter("key").value_or("");
   write.value = context.request().body;
   const Result<std::vector<api::Compare>> compares = ParseConditions(context.request(), write.key);
+  const Result<std::uint64_t> keep_lease = ParseNumberParameter(context.request(), "keep_lease", 0);
   if (SendFirstError(context,
                      {api::CheckKey(write.key), api::CheckOperation(kOp, write.key, write.value),
-                      compares.status()})) {
+                      compares.status(), keep_lease.status()})) {
     return;
   }
-  if (!compares->empty()) {
+  if (!compares->empty() || keep_lease.value() != 0) {
     api::Transaction transaction{.compares = compares.value()};
     if (api::FindOperation(kOp)->has_value) {
-      transaction.then.emplace_back(api::TxnPut{.key = write.key, .value = write.value});
+      transaction.then.emplace_back(api::TxnPut{
+          .key = write.key, .value = write.value, .keep_lease = keep_lease.value() != 0});
     } else {
       transaction.then.emplace_back(api::TxnDelete{.keys = {write.key, {}}});
     }
@@ -541,7 +543,7 @@ const std::vector<Route>& AllRoutes() {
        {"key", "prefix", "from", "revision", "hash_only", "changes", "from_revision", "offset",
         "after"}},
       {"GET", "/head", ServeHead, {"since", "after"}},
-      {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision"}},
+      {"POST", "/put", ServeWrite<Op::kPut>, {"key", "revision", "keep_lease"}},
       {"POST", "/del", ServeWrite<Op::kDel>, {"key", "revision"}},
       {"POST", "/fault", ServeFault, {"do", "a", "b", "ms"}},
   };

@@ -208,7 +208,8 @@ std::optional<InboundCall> NativePort::DecodeCall() {
     Reject(call.id, error);
     return std::nullopt;
   }
-  if (facts_.leaving && !std::holds_alternative<api::StatusCall>(call.body.value())) {
+  if (facts_.leaving && !std::holds_alternative<api::StatusCall>(call.body.value()) &&
+      !std::holds_alternative<api::TraceCall>(call.body.value())) {
     Reject(call.id, Status::Unavailable("the node is stopping"), facts_.leader);
     return std::nullopt;
   }

@@ -87,6 +87,27 @@ TEST(PeerCodecTest, EveryVerbArrivesAsItWasSentInItsPlace) {
   }
 }
 
+TEST(PeerCodecTest, EachMessageKeepsItsIdAndAMessageWithoutOneHasZero) {
+  RandomMessages random(1);
+  const std::vector<replica::Message> sent = random.EveryPeerMessage();
+  std::vector<const replica::Message*> pointers;
+  std::vector<std::uint64_t> ids;
+  for (const replica::Message& message : sent) {
+    pointers.push_back(&message);
+    ids.push_back((std::uint64_t{1} << 52) + ids.size());
+  }
+  std::string frame;
+  ASSERT_TRUE(PeerEncoder().Encode(random.Header(), pointers, testing::InString(frame), ids).ok());
+  PeerDecoder decoder;
+  ASSERT_TRUE(decoder.Open(frame).ok());
+  for (const std::uint64_t id : ids) {
+    ASSERT_TRUE(decoder.Next().ok());
+    EXPECT_EQ(decoder.last_id(), id);
+  }
+  ASSERT_TRUE(Decode(decoder, Frame(random.Header(), sent.front()).value()).ok());
+  EXPECT_EQ(decoder.last_id(), 0U);
+}
+
 TEST(PeerCodecTest, ALinkFaultArrivesAsItWasSent) {
   PeerDecoder decoder;
   RandomMessages random(1);

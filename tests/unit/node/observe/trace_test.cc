@@ -63,6 +63,26 @@ TEST_F(NodeTraceTest, AWriteIsProposedSyncedAndDecidedInThisOrder) {
   EXPECT_TRUE(std::ranges::is_sorted(events, {}, &TraceEvent::time));
 }
 
+TEST_F(NodeTraceTest, AFollowerThatDecidesWithItsLeadersVoteNamesBothVoters) {
+  const NodeId follower = leader_ % 3 + 1;
+  bool has_decided = false;
+  // The leader's decision may also arrive first.
+  for (int attempt = 0; attempt < 100 && !has_decided; ++attempt) {
+    (void)Read(follower);
+    const Slot slot = nodes_.Put(follower, "key", "value").slot;
+    const std::vector<TraceEvent> events = Read(follower, {api::kTraceAll, life_, last_, 0});
+    const std::size_t decided = Place(events, TraceEventType::kDecided, slot);
+    has_decided = decided < events.size() && events[decided].from == 0;
+    if (has_decided) {
+      EXPECT_EQ(events[decided].accepted_by, 1U << leader_ | 1U << follower);
+      EXPECT_LT(Place(events, TraceEventType::kSynced, slot), decided);
+    } else if (decided < events.size()) {
+      EXPECT_NE(events[decided - 1].type, TraceEventType::kAccepted) << "a vote is no decision";
+    }
+  }
+  EXPECT_TRUE(has_decided);
+}
+
 TEST_F(NodeTraceTest, AClientIsToldOverTheWireWhatIsNewAndOfItsKindOnly) {
   const auto first =
       std::get<api::TracePart>(nodes_.Call(leader_, api::TraceCall{api::kTraceDisk, 0, 0, 0}));
@@ -80,7 +100,7 @@ TEST_F(NodeTraceTest, AFloodIsCountedAndTheCountIsToldWhenTheSecondIsOver) {
   Trace& trace = nodes_[1].trace();
   (void)Read(1);
   const std::vector<replica::Outbound> probes(3000, {2, paxos::Probe{{1, 1, 1}, 1}});
-  trace.OnSend(probes);
+  trace.OnSend(probes, /*first_id=*/1);
   const auto flood = Read(1, {api::kTracePeers, life_, last_, 0});
   EXPECT_GT(flood.size(), 900U);
   EXPECT_LE(flood.size(), 1000U);
