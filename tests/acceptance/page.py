@@ -19,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent)]
 
 from harness.cluster import wait_until  # noqa: E402
+from page_actions import Actions, Recordings  # noqa: E402, F401
 from page_case import SIZES, AtThePage  # noqa: E402
 from page_keys import KeysOfOneNode, KeysUnderFaults  # noqa: E402, F401
 from page_token import PageOfAClusterWithKeys  # noqa: E402, F401
@@ -155,14 +156,14 @@ class Recovery(AtThePage):
         self.assertEqual(self.browser.text("#position"), position, "a paused timeline stands still")
         self.browser.click("#play")
         wait_until("it plays on", lambda: int(self.browser.text("#position").split()[1]) > int(position.split()[1]) + 1)
+        self.go_live()
         self.press("Start it", leader)
         self.cell(leader, missed, "decided")
         self.assertEqual([self.browser.text("#position"), self.browser.text("#play")], ["live", "Play"])
         self.jump("Restart", f"Node {leader} starts.* promise for ballot {ballot} .* no decision for slot {slot}")
         self.jump("Catch-up", f"Node [{a}{b}] .*node {leader} .*slots {slot} to {missed}")
         self.picture("caught-up")
-        self.browser.click("#pause")
-        self.reads("#position", "live")
+        self.go_live()
 
         leader, _ = self.is_well()
         self.cairn("fault", "crash", str(leader), "before")
@@ -197,7 +198,7 @@ class Recovery(AtThePage):
         self.press("Start it", leader)
         self.assertEqual(self.cell(leader, slot, "decided"), self.cell(others[0], slot, "decided"))
         self.jump("Lost write", f"Node {leader} replaces its block in slot {slot} .pay=100. with the leader's .winner=1.*no promise")
-        self.assertEqual(self.browser.text("#landmarks [data-does='Surviving write']:not([hidden])"), "")
+        self.assertEqual(self.browser.text("#landmarks [data-does='Surviving write']:enabled"), "")
         self.picture("lost")
 
 
@@ -242,13 +243,14 @@ class Lecture(AtThePage):
         self.jump("Surviving write", "survived")
         self.fits("step")
         self.cairn("put", "missed", "1")
+        self.go_live()
         self.press("Start it", leader)
         self.jump("Catch-up", f"node {leader}")
         self.browser.click("#pause")
         self.end()
         self.sees("No node answers")
-        self.reads("#sentence", "stops answering")
-        wait_until("all nodes are silent", lambda: self.browser.text("#lanes").count("silent") == self.size)
+        self.reads("#sentence", "stops cleanly")
+        wait_until("all nodes have stopped", lambda: self.browser.text("#lanes").count("✕ stop") == self.size)
 
         steps = self.browser.run(self.STEPS)
         self.assertIn(f"The client gets no acknowledgement of its write (pay=100) from node {leader}", str(steps))
@@ -295,6 +297,8 @@ class Disks(AtThePage):
         self.reads("#done", "bit")
         # The bit may be one without which the node can't tell what it has promised.
         self.happened(f"Node {a} (is back, and found damage on its disk.\\sIt rebuilt its ledger|has lost its disk)")
+        self.jump("Restart", f"Node {a} starts.*(found damage, so it rebuilt its ledger|empty log)")
+        self.go_live()
         self.picture("repaired")
 
         _, (a, b) = self.is_well()

@@ -1,5 +1,6 @@
 """Plays seeded random sequences of writes, failed conditions, cuts, crashes and changes of members,
 and checks each claim of the page's timeline in a browser. tests/harness/walk.py has the checks.
+The walk also double-clicks, and checks that no control moves unless the members change.
 
     tests/acceptance/timeline.py                three seeds and the fixed cases
     tests/acceptance/timeline.py --seeds 1-10   only these seeds; also 7 or 3,5
@@ -10,8 +11,10 @@ packages: chromium chromium-driver
 
 import argparse
 import pathlib
+import random
 import sys
 import unittest
+from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE / "browser"), str(HERE.parent)]
@@ -66,6 +69,23 @@ READ = """
     drawing.style.display = '';
     return steps;"""
 
+# Returns the boxes of the first screen's controls, live and at the first and the last step.
+BOXES = """
+    const boxes = () => [...document.querySelectorAll(
+      '#screen :is(button, input, select, summary, .node .body, .touch)')].map((each) => {
+        const { x, y, width, height } = each.getBoundingClientRect();
+        return [x + scrollX, y + scrollY, width, height].map(Math.round).join() });
+    const at = (key) => {
+      document.querySelector('#lanes')
+        .dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
+      return [ids(), boxes()];
+    };
+    const ids = () => [...document.querySelectorAll('#stage .number')]
+      .map((each) => each.textContent).join() + '/' + document.querySelectorAll('#names li').length;
+    const steps = [at('Home'), at('End')];
+    document.querySelector('#pause').click();
+    return [...steps, [ids(), boxes()]];"""
+
 
 class PageInBrowser:
     """Has the methods of harness.page.HeadlessPage."""
@@ -102,7 +122,50 @@ class PageInBrowser:
 
 class InBrowser(walk.Walk):
     def open_page(self):
+        self.boxes: dict[tuple[int, str], list[str]] = {}  # by the window's width and the nodes
         return PageInBrowser(self, self.folder)
+
+    def agree(self) -> None:
+        super().agree()
+        browser = self.page.browser
+        browser.run("document.querySelector('#more').open = true")
+        for size in ((390, 844), (1280, 800)):
+            browser.look(*size)
+            for nodes, boxes in browser.run(BOXES):
+                self.assertEqual(boxes, self.boxes.setdefault((size[0], nodes), boxes), size)
+
+    def double_click(self, selector: str, effect: str) -> None:
+        """The second click comes when the page shows the effect of the first."""
+        browser = self.page.browser
+        point = browser.locate(selector)
+        browser.click_at(point)
+        browser.wait(effect, "return !!document.querySelector(arguments[0])", effect)
+        browser.click_at(point, 2)
+
+    def double_click_on_kill(self, node: int) -> None:
+        circle = f"#stage .node[aria-label^='Node {node}:']"
+        self.double_click(f"{circle} .word", f"{circle}.selected")
+        self.double_click("[data-does='Kill it']", "[data-does='Start it']")
+        self.note_end(node)
+        self.agree()
+
+    def double_click_on_link(self, a: int, b: int) -> None:
+        link = f"#stage .link[aria-label*='nodes {a} and {b}']"
+        self.double_click(f"{link} .cross", f"{link}.cut")
+        self.cuts.add((a, b))
+        self.agree()
+
+    def possible_actions(self, dice: random.Random) -> list[tuple[Any, ...]]:
+        actions = super().possible_actions(dice)
+        if self.is_healthy:
+            # Another link or a label may cover the middle of a link, except for the lowest one.
+            ring = sorted(map(int, self.page.browser.run(
+                "return [...document.querySelectorAll('#stage .number')].map((n) => n.textContent)"
+            )))
+            ends = ring[(len(ring) - 1) // 2:][:2]
+            actions += [(self.double_click_on_kill, dice.choice(self.active))]
+            actions += [(self.double_click_on_link, *ends)] * (set(ends) <= self.voters)
+        return list(actions)
 
 
 class Writes(InBrowser, timeline_test.TimelineOfWrites):
@@ -111,6 +174,22 @@ class Writes(InBrowser, timeline_test.TimelineOfWrites):
 
 class Faults(InBrowser, timeline_test.TimelineOfFaults):
     pass
+
+
+class Followers(InBrowser, timeline_test.TimelineOfFollowers):
+    pass
+
+
+class Ends(InBrowser, timeline_test.TimelineOfEnds):
+    def test_double_clicks(self) -> None:
+        self.begin()
+        self.double_click_on_link(2, 3)
+        self.write()
+        self.heal()
+        self.double_click_on_kill(1)
+        self.write()
+        self.heal()
+        self.end()
 
 
 class Lecture(InBrowser):
@@ -168,7 +247,6 @@ if __name__ == "__main__":
     options = parser.parse_args()
     suite = unittest.TestSuite(Seeds(seed, options.length) for seed in options.seeds or (1, 2, 3))
     if not options.seeds:
-        suite.addTests(
-            map(unittest.defaultTestLoader.loadTestsFromTestCase, (Writes, Faults, Lecture))
-        )
+        cases = (Writes, Faults, Followers, Ends, Lecture)
+        suite.addTests(map(unittest.defaultTestLoader.loadTestsFromTestCase, cases))
     sys.exit(not unittest.TextTestRunner(verbosity=2).run(suite).wasSuccessful())

@@ -1,9 +1,7 @@
 """Plays writes and faults on `cairn dev`, and checks each claim of the page's timeline against the
-clients' results, `cairn status`, `cairn inspect` and the chain. The live page, Save and
-`cairn trace --html` must give the same steps."""
+clients' results, `cairn status`, `cairn inspect`, the chain and the nodes' logs. The live page,
+Save and `cairn trace --html` must give the same steps."""
 
-import base64
-import http.client
 import itertools
 import json
 import pathlib
@@ -13,6 +11,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+import urllib.parse
 
 from harness.cluster import (
     COMMAND_TIMEOUT,
@@ -25,6 +24,10 @@ from harness.cluster import (
     wait_until,
 )
 from harness.page import HeadlessPage, Recorder, scripts_in
+from harness.ports import Ports
+from harness.slow_net import Proxy
+from harness.step_logs import check_sentences
+from harness.walk_http import post_write
 
 # All values begin alike, so that no label that is cut short identifies a write.
 PREFIX = "the-first-39-characters-are-all-the-same-"
@@ -52,7 +55,7 @@ class Walk(unittest.TestCase):
         )
         self.config = self.folder / "cluster.toml"
         log = self.folder / "dev.out"
-        dev = self.enterContext(
+        self.dev = self.enterContext(
             subprocess.Popen(
                 [PROGRAM, "dev", self.folder, "--nodes", str(size), "--free-ports"],
                 stdin=subprocess.PIPE,
@@ -62,7 +65,7 @@ class Walk(unittest.TestCase):
                 preexec_fn=die_with_the_tests,
             )
         )
-        self.addCleanup(dev.terminate)
+        self.addCleanup(self.dev.terminate)
         url = wait_until(
             "the page is served",
             lambda: re.search(r"The page is at (\S+/)", log.read_text("utf-8")),
@@ -84,11 +87,32 @@ class Walk(unittest.TestCase):
         for node in down:
             self.cairn("dev", "kill", str(node))
             self.down.add(node)
+        self.log_messages(*self.active)
+        ports = Ports(1)
+        self.addCleanup(ports.release)
+        self.forwarded = {ports[0]: urllib.parse.urlsplit(url).port}
+        self.tunnel = Proxy(self, self.forwarded).process
         self.page = self.open_page()
-        self.page.open(url)
+        self.page.open(f"http://127.0.0.1:{ports[0]}/")
         self.recorder = Recorder(self, self.config)
         self.agree()
         self.first = self.write()
+
+    def adopt(self, process):
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        return process
+
+    def log_messages(self, *nodes):
+        """Makes the nodes write their traces to their logs."""
+
+        def confirmations():
+            return (self.folder / "dev.out").read_text("utf-8").count("the trace goes to the log")
+
+        expected = confirmations() + len(nodes)
+        self.dev.stdin.write("".join(f"{node} trace on\n" for node in nodes).encode())
+        self.dev.stdin.flush()
+        wait_until("the nodes log their messages", lambda: confirmations() == expected)
 
     def attempt(self, *words, **options):
         environment = clean_environment(
@@ -261,43 +285,7 @@ class Walk(unittest.TestCase):
                 got["slot"],
             )
         [member] = [each for each in self.status()["members"] if each["id"] == node]
-        key, encoded = (base64.b64encode(each.encode()).decode() for each in ("owner", value))
-        path, body = (
-            ("/put?key=owner" + "&revision=0" * fails, value)
-            if port == "http"
-            else (
-                "/v3/kv/txn",
-                json.dumps(
-                    {
-                        "compare": [
-                            {
-                                "key": key,
-                                "target": "VERSION",
-                                "result": "EQUAL" if fails else "GREATER",
-                                "version": 0,
-                            }
-                        ],
-                        "success": [{"requestPut": {"key": key, "value": encoded}}],
-                    }
-                ),
-            )
-        )
-        connection = http.client.HTTPConnection(
-            "127.0.0.1", member[f"{port}_port"], timeout=seconds
-        )
-        try:
-            connection.request("POST", path, body)
-            reply = connection.getresponse()
-            got = json.loads(reply.read())
-        except OSError:
-            return "none", None
-        finally:
-            connection.close()
-        if reply.status not in (200, 412):
-            return "none", None
-        return "ok" if reply.status == 200 and (
-            port == "http" or got.get("succeeded")
-        ) else "failed", got.get("slot")
+        return post_write(port, member[f"{port}_port"], value, fails, seconds)
 
     def write(self, port="native", fails=False, node=None, is_blocked=False, then=None):
         """Returns the write's label. A blocked write gets a short timeout. `then` runs after the
@@ -359,7 +347,37 @@ class Walk(unittest.TestCase):
 
     def kill(self, node):
         self.cairn("dev", "kill", node)
-        self.note_end(node, "silence")
+        self.note_end(node, "unreported")
+        self.agree()
+
+    def stop(self, node):
+        self.cairn("dev", "stop", node)
+        self.note_end(node, "stop")
+        self.agree()
+
+    def restart(self, node):
+        answers = self.recorder.count(f"node {node} answers")
+        self.cairn("dev", "restart", node)
+        self.ends.append((node, "stop"))
+        self.recorder.logs(f"node {node} answers", answers + 1)
+        self.log_messages(node)
+        self.agree()
+
+    def drop_connection(self):
+        """The page shows a gap meanwhile. The recorder keeps the nodes' traces on, so the page
+        gets all events afterwards."""
+
+        def shows_gap():
+            step = self.page.last_step()
+            return all(step["badges"][str(node)] == "unknown" for node in running) and step
+
+        running = self.voters - self.down
+        self.tunnel.kill()
+        step = wait_until("the page shows that it knows nothing of the nodes", shows_gap)
+        self.assertIn("no longer answers the recorder", step["sentence"])
+        self.assertEqual(step["kind"] == "bad", len(running) <= len(self.voters) // 2, step)
+        self.tunnel.wait()
+        self.tunnel = Proxy(self, self.forwarded).process
         self.agree()
 
     def start(self, *nodes):
@@ -368,6 +386,7 @@ class Walk(unittest.TestCase):
             self.cairn("dev", "start", node)
             self.recorder.logs(f"node {node} answers", answers + 1)
             self.down.remove(node)
+            self.log_messages(node)
         self.agree()
 
     def wipe(self, node):
@@ -375,6 +394,7 @@ class Walk(unittest.TestCase):
         self.cairn("fault", "wipe", node)
         self.ends.append((node, "wipe"))
         self.recorder.logs(f"node {node} answers", answers + 1)
+        self.log_messages(node)
         self.agree()
 
     def cut(self, *links):
@@ -398,6 +418,7 @@ class Walk(unittest.TestCase):
         [node] = {each["id"] for each in self.status()["members"]} - self.voters
         self.recorder.logs(f"node {node} answers")
         self.voters.add(node)
+        self.log_messages(node)
         self.agree()
 
     def remove(self, node):
@@ -405,37 +426,37 @@ class Walk(unittest.TestCase):
         self.voters.remove(node)
         self.agree()
 
+    def possible_actions(self, dice):
+        """Returns tuples of a method and its arguments."""
+        node, port = dice.choice(self.active), dice.choice(PORTS)
+        links = list(itertools.combinations(self.active, 2))
+        actions = [(self.drop_connection,)] + [(self.heal,)] * 3 * (not self.is_healthy)
+        if len(self.active) > 1:
+            actions += [
+                (self.cut, *dice.sample(links, dice.randint(1, len(links)))),
+                (self.pause, node),
+            ]
+        # A cut ends with the process that has it, so processes end only while no link is cut.
+        if len(self.active) > 1 and not self.cuts:
+            victims = dice.sample(self.active, dice.randint(1, len(self.active) - 1))
+            actions += [(self.fail_processes, *victims), (self.kill, node), (self.stop, node)]
+        if self.is_healthy:
+            actions += [
+                (self.crash_in_a_write, dice.choice(("before", "after")), False, port),
+                (self.wipe, node),
+                (self.restart, node),
+                (self.crash_in_a_write, "after", True, port),
+                (self.write_without_votes, port),
+                (self.remove, node) if len(self.voters) > 3 else (self.add,),
+            ]
+        return actions
+
     def play(self, seed, length):
         """Plays a random sequence of actions, each followed by a write."""
         dice = random.Random(seed)
         self.begin(dice.choice((3, 5)))
         for _ in range(length):
-            node, port = dice.choice(self.active), dice.choice(PORTS)
-            links = list(itertools.combinations(self.active, 2))
-            actions = [(self.heal,)] * 3 * (not self.is_healthy)
-            if len(self.active) > 1:
-                actions += [
-                    (self.cut, *dice.sample(links, dice.randint(1, len(links)))),
-                    (self.pause, node),
-                ]
-            # A cut ends with the process that has it, so processes end only while no link is cut.
-            if len(self.active) > 1 and not self.cuts:
-                actions += [
-                    (
-                        self.fail_processes,
-                        *dice.sample(self.active, dice.randint(1, len(self.active) - 1)),
-                    ),
-                    (self.kill, node),
-                ]
-            if self.is_healthy:
-                actions += [
-                    (self.crash_in_a_write, dice.choice(("before", "after")), False, port),
-                    (self.wipe, node),
-                    (self.crash_in_a_write, "after", True, port),
-                    (self.write_without_votes, port),
-                    (self.remove, node) if len(self.voters) > 3 else (self.add,),
-                ]
-            action, *arguments = dice.choice(actions)
+            action, *arguments = dice.choice(self.possible_actions(dice))
             print(f"seed {seed}: {action.__name__}{tuple(arguments)}", flush=True)
             action(*arguments)
             self.write(
@@ -457,6 +478,9 @@ class Walk(unittest.TestCase):
         chain = self.cairn("chain", "--node", self.leader(), "--from", 1, "--json").lines
         self.check_writes(steps, chain)
         self.check_ends(steps)
+        logs = {int(node): self.cairn("dev", "logs", node).text
+                for node in {node for step in steps for node in step["badges"]}}
+        check_sentences(self, [step["sentence"] for step in steps], logs)
         for file in (saved, traced):
             shown = self.page.steps_of(file)
             self.check_same(steps, self.span(shown, last))
@@ -531,7 +555,14 @@ class Walk(unittest.TestCase):
                     self.assertIn(int(named), slots[label], claims)
                 if slot and result != "none":
                     self.assertIn(f"decided in slot {slot}", claims)
+        decided = 0
         for step in steps:
+            if found := re.search(
+                r"(?:decides slots?|^Slots?) (?:\d+ to )?(\d+)", step["sentence"]
+            ):
+                decided = max(decided, int(found[1]))
+            if found := re.search(r"acknowledges .* decided in slot (\d+)", step["sentence"]):
+                self.assertLessEqual(int(found[1]), decided, "an ok comes before its decision")
             if lost := re.search(
                 rf"its block in slot (\d+) \((owner={PREFIX}\d+)\)", step["sentence"]
             ):
@@ -555,7 +586,8 @@ class Walk(unittest.TestCase):
         verbs = {
             "crashes": "crash",
             "is killed": "crash",
-            "stops answering": "silence",
+            "stops answering": "unreported",
+            "stops cleanly": "stop",
             "loses its disk": "wipe",
             "may have had events": "gap",
         }

@@ -1,21 +1,24 @@
 // The logic of the grid of disks and of the timeline. page_test.py runs this beside a copy of the page.
 
 import assert from 'assert';
-import { blockLabel } from './dom.js';
+import { blockLabel, formatValue, quoteValue } from './dom.js';
 import { Recording } from './recording.js';
 import { buildGrid, gridCaption } from './grid.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { buildSteps, findLandmarks, isRecorded, LANDMARKS } from './steps.js';
+import { buildSteps, findLandmarks, isRecorded, LANDMARKS, nextToPlay } from './steps.js';
 
 // A block's hash is its name here.
 const WRITES = { pay: 'pay=100', tip: 'tip=5' };
 const block = (hash, id = hash) => [{ slot: 4, hash, count: 1, ids: [id] }];
 const sync = (node, ballot, accepted, slot, blocks = [], decided = 3) =>
   [[node, { verb: 'synced', ballot, accepted, slot, decided, blocks, written: blocks[0]?.slot ?? slot + 1 }]];
-const send = (from, receivers, verb, fields, deaf = 0) => [
-  ...receivers.map((to) => [from, { verb, to, ...fields }]),
-  ...receivers.filter((to) => to !== deaf).map((to) => [to, { verb: 'received', message: verb, from, ...fields }])];
+let lastMessage = 0;
+function send(from, receivers, verb, fields, deaf = 0) {
+  const messages = receivers.map((to) => [to, { ...fields, message_id: (lastMessage += 1) }]);
+  return [...messages.map(([to, message]) => [from, { verb, to, ...message }]),
+    ...messages.filter(([to]) => to !== deaf).map(([to, message]) => [to, { verb: 'received', message: verb, from, ...message }])];
+}
 const summary = (key, value) => ({ op: 'put', key: `"${key}"`, value: `"${value}"` });
 const request = (node, id, label = WRITES[id]) => [[node, { verb: 'request', id, request: summary(...label.split('=')) }]];
 const reply = (node, id, fields) => [[node, { verb: 'reply', id, outcome: 'ok', slot: 4, reason: '', awaited: true, ...fields }]];
@@ -94,6 +97,21 @@ const TESTS = {
     assert.ok(steps[2].arrival.x > steps[2].end, 'the second arrival has the recorded message');
   },
 
+  equalMessagesAreToldApartByTheirIds() {
+    const [lost, delivered] = [2, 0].map((deaf) => send(1, [2], 'Prepare', { ballot: '10.1' }, deaf));
+    const steps = play([STATUS, lost, sync(1, '10.1', '9.3', 3), delivered].flat());
+    assert.deepStrictEqual(steps.filter(({ to }) => to).map(({ arrival }) => Boolean(arrival)), [false, true]);
+  },
+
+  unknownMessagesAndThoseWithoutIdsBreakNothing() {
+    const old = [...STATUS, ...LESSON].map(([node, event]) => [node, { ...event, message_id: undefined }]);
+    assert.match(sentences(play(old), 'Surviving write'), /^Slot 4 \(pay=100\) survived/);
+    const order = play([...STATUS, ...LESSON.slice(0, 4)].map(([node, event]) => [node, { ...event, message_id: undefined }]));
+    assert.deepStrictEqual(order.map(({ label }) => label), ['pay=100', 'Accept 4', 'gets Accept']);
+    const labels = (script) => play([...STATUS, ...script]).map(({ label }) => label);
+    assert.deepStrictEqual(labels([...send(3, [1, 2], 'OfALaterRelease', { slot: 3 }), ...LESSON]), labels(LESSON));
+  },
+
   aStepShowsNothingThatComesLater() {
     const steps = play([...STATUS, ...LESSON]);
     const prepare = steps[landmarkIn(steps, 'Election')];
@@ -108,6 +126,59 @@ const TESTS = {
     assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => findLandmarks(later, name).length), [2, 1], 'earlier landmarks stay within reach');
     const stopped = play([...STATUS, ...LESSON, ...[1, 2, 3].map((id) => [id, { verb: 'silent' }])]);
     assert.deepStrictEqual(['Crash', 'Surviving write'].map((name) => stopped[landmarkIn(stopped, name)].verb), ['crash', 'decided']);
+  },
+
+  onlyAnEndedProcessIsACrash() {
+    const crashes = (...events) => sentences(play([...STATUS, ...events]), 'Crash').match(/^Node \d/gm) ?? [];
+    const silences = [1, 2, 3].map((id) => [id, { verb: 'silent' }]);
+    const { label, scene } = play([...STATUS, ...silences]).at(-1);
+    assert.deepStrictEqual([label, scene.headline().words, crashes(...silences)], ['gap', 'The leader is unknown.', []]);
+    const stops = [1, 3].map((id) => [id, { verb: 'crash', when: 'stop' }]);
+    assert.deepStrictEqual(crashes(silences[1], [2, { verb: 'directory', tip: 3, blocks: [] }], ...stops), ['Node 2']);
+    assert.deepStrictEqual(crashes(stops[0], [1, { verb: 'start', tip: 3 }]), []);
+  },
+
+  aStartNamesItsSourceAndItsRepairs() {
+    const start = (facts) => play([[1, { verb: 'start', tip: 4, decided: 4, keys: 1, ...facts }]])[0].sentence;
+    assert.match(start({ saved_state: 4 }), /slot 4\. It loads its keys from the state saved at slot 4\.$/);
+    assert.match(start({ saved_state: 3, from_checkpoint: true }), /from the checkpoint of slot 3\.$/);
+    assert.match(start({ replayed: 4, repaired: ['ledger'] }), /damage, so it rebuilt its ledger.* from the decided blocks\.$/);
+  },
+
+  aRefusalIsCertainOnlyIfNoOtherAttemptIsOpen() {
+    const attempt = (node, outcome) => [...request(node, 'pay'), ...outcome ? reply(node, 'pay', { outcome, slot: 0 }) : []];
+    const lastLabel = (first) => play([...attempt(1, first), ...attempt(2, 'unavailable')]).findLast(({ verb }) => verb === 'Reply').label;
+    assert.deepStrictEqual(['unavailable', 'unknown_outcome', null].map(lastLabel), ['refused', 'unknown', 'unknown']);
+  },
+
+  playSkipsTheOrdinaryWritesBeforeARestart() {
+    const write = (i) => [...request(2, `w${i}`, `key=${i}`), ...sync(2, '10.2', '10.2', 5 + i), ...reply(2, `w${i}`)];
+    const steps = play([STATUS, ...[0, 1, 2, 3].map(write), [[3, { verb: 'start', tip: 4 }]], ...[4, 5].map(write)].flat());
+    const played = [];
+    for (let at = 0; at < steps.length; at = nextToPlay(steps, at)) {
+      played.push(steps[at].label);
+    }
+    assert.strictEqual(played.join(' '), 'key=0 sync ok ok start key=4 sync ok key=5 sync ok');
+  },
+
+  aFollowerDecidesWithItsLeadersVote() {
+    const decided = (node) => [[node, { verb: 'decided', ballot: '9.3', first: 4, slot: 4, by: [1, 3], blocks: block('pay') }]];
+    const vote = (from, to) => send(from, [to], 'Accepted', { ballot: '9.3', slot: 4 });
+    const [followersVote, arrival] = vote(1, 3);
+    const steps = play([STATUS, request(1, 'pay'), send(3, [1], 'Accept', { ballot: '9.3', slot: 4 }), ...[3, 1].map((id) => sync(id, '9.3', '9.3', 4, block('pay'))),
+      [followersVote], vote(3, 1), decided(1), reply(1, 'pay'), [arrival], decided(3)].flat());
+    const [ofFollower, ofLeader] = [1, 3].map((id) => steps.find(({ node, by }) => node === id && by));
+    assert.match(ofFollower.sentence, /nodes 1 and 3\. It has the leader's vote and its own/);
+    assert.match(ofLeader.sentence, /nodes 1 and 3\.$/);
+    assert.deepStrictEqual(steps.filter(({ sentence }) => sentence.includes('its own vote')).map(({ node }) => node), [3]);
+  },
+
+  fakedSyncsPromiseNothing() {
+    const steps = play([STATUS, state(3, 'leader', { faults: ['fake_sync'] }), request(3, 'pay'), sync(3, '9.3', '9.3', 4, block('pay'), 4), reply(3, 'pay'),
+      [[3, { verb: 'silent' }], [3, { verb: 'directory', promised: '9.3', accepted: '9.3', tip: 3, decided: 3, blocks: [] }]]].flat());
+    assert.match(steps.at(-2).sentence, /slot 4, but a power cut can lose it, because node 3 only pretends to sync\.$/);
+    assert.match(sentences(steps, 'Lost write'), /Its disk loses slot 4, which it had only pretended to sync\.$/);
+    assert.strictEqual(disksAt(steps.at(-1))[2], '9.3 empty');
   },
 
   aLostWrite() {
@@ -178,6 +249,13 @@ const TESTS = {
     assert.strictEqual(blockLabel({ requests: [summary('a\u202eb', '</script>')] }), 'a\\u{202e}b=</script>');
   },
 
+  differentTextsLookDifferent() {
+    const parts = ['', '\\', '\0', 'x00', '\u202e', 'u{202e}', '"', 'n', '\n'];
+    const texts = new Set(parts.flatMap((a) => parts.flatMap((b) => parts.flatMap((c) => parts.map((d) => a + b + c + d)))));
+    [formatValue, quoteValue].forEach((format) => assert.strictEqual(new Set([...texts].map((text) => format(text))).size, texts.size));
+    assert.strictEqual(formatValue('C:\\dir\\\\x'), 'C:\\dir\\\\x');
+  },
+
   anyEventMayBeMissing() {
     LESSON.forEach(([node], i) => {
       const steps = play([...STATUS, ...Object.assign([...LESSON], { [i]: [node, { verb: 'gap' }] })]);
@@ -193,7 +271,7 @@ const TESTS = {
     recording.ingest(1, { time: 1, tip: 0 }, syncs(1, 2, 5));
     recording.ingest(1, { time: 20, tip: 4, replayed: 2 }, [{ verb: 'crash', number: 1, time: 21 }]);
     recording.markSilent(1);
-    assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced silent start replay crash');
+    assert.strictEqual(recording.ordered().map(({ verb }) => verb).join(' '), 'start synced synced gap synced crash start replay crash');
     recording.ingest(2, null, syncs(1));
     recording.markSilent(2);
     recording.ingest(2, null, [{ verb: 'crash', number: 2, time: 30 }]);

@@ -98,6 +98,23 @@ class ConditionalPutInSummary(ProcessTest):
                          [{"op": "txn", "key": '""', "may_put": '"a"', "value": '"x"'}])
 
 
+class PutWithLease(ProcessTest):
+    def test_the_lease_stays_only_on_request(self) -> None:
+        cluster = self.make_cluster(1, http=True).form()
+        port = cluster.http_port(1)
+
+        def lease_after(query: str) -> str | None:
+            self.assertEqual(ask(port, f"/put?key=a{query}", "POST", b"2")[0], 200)
+            [entry] = json.loads(ask(port, "/keys")[1])["entries"]
+            self.assertEqual(entry["value"], "2")
+            return entry["lease"]
+
+        self.assertEqual(ask(port, "/put?key=a&keep_lease=1", "POST", b"1")[0], 404)
+        self.assertEqual(cluster.cairn("put", "a", "1", "--ttl", "1h").code, 0)
+        self.assertIsNotNone(lease_after("&keep_lease=1"))
+        self.assertIsNone(lease_after(""))
+
+
 class RecoveryOverHttp(ProcessTest):
     def events(self, port):
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
@@ -136,6 +153,19 @@ class RecoveryOverHttp(ProcessTest):
         later = cluster.cairn("put", "later", "1", "--json").json["slot"]
         self.assertEqual(cluster.cairn("dev", "kill", "1").code, 0)
         self.assertGreaterEqual(json.loads(ask(page, "/disk?node=1")[1])["tip"], later)
+
+    def test_a_decision_precedes_its_reply_if_the_leaders_sync_ends_last(self) -> None:
+        cluster = self.make_steady_cluster(3, http=True).form()
+        port = cluster.http_port(json.loads(ask(cluster.http_port(1), "/status")[1])["leader"])
+        trace = (each for event in self.events(port) for each in event["trace"])
+        next(trace)
+        # After a longer sync, a heartbeat would leave before the reply.
+        self.assertEqual(ask(port, "/fault?do=slowDisk&ms=2", "POST", b"")[0], 200)
+        for _ in range(10):
+            slot = json.loads(ask(port, "/put?key=a", "POST", b"1")[1])["slot"]
+            verbs = (each["verb"] for each in trace if each.get("slot", 0) >= slot)
+            self.assertEqual(next(verb for verb in verbs if verb in ("decided", "reply")),
+                             "decided")
 
     def test_with_keys_a_disk_needs_a_token(self):
         cluster = self.make_cluster(1, http=True)

@@ -111,7 +111,7 @@ class AtThePage(unittest.TestCase):
         """A button for this node, or for the selected one."""
         if node:
             self.select(node)
-        selector = f"#faults [data-does='{label}']"
+        selector = f"#faults [data-does='{label}']:enabled"
         self.browser.wait(f"there is a button: {label}",
                           "return !!document.querySelector(arguments[0])", selector)
         is_folded = "return !!document.querySelector(arguments[0]).closest('details:not([open])')"
@@ -131,9 +131,13 @@ class AtThePage(unittest.TestCase):
             self.browser.click(button)
             return re.search(sentence, self.browser.text("#sentence"))
 
-        button = f"#landmarks [data-does='{landmark}']:not([hidden])"
+        button = f"#landmarks [data-does='{landmark}']:enabled"
         self.reads(button, landmark)
         wait_until(f"{landmark} says /{sentence}/", arrives)
+
+    def go_live(self) -> None:
+        self.browser.click("#pause")
+        self.reads("#position", "live")
 
     def crash_in_a_write(self, leader, button="Crash after sync", old_value=None):
         self.press(button, leader)
@@ -146,16 +150,9 @@ class AtThePage(unittest.TestCase):
         self.reads("#caption", f"Node {leader}'s directory")
 
     def select(self, node):
-        """Clicks until the node is selected: the ring can move when the grid beside it changes."""
         selector = f"#stage .node[aria-label^='Node {node}:']"
-
-        def click():
-            self.browser.click(f"{selector} .body")
-            return self.browser.run(
-                "return !!document.querySelector(arguments[0])", f"{selector}.selected"
-            )
-
-        wait_until(f"node {node} is selected", click)
+        self.browser.click(f"{selector} .body")
+        self.assertTrue(self.browser.text("#faults-title").endswith(f"node {node}"))
 
     def picture(self, name):
         if self.pictures is None:

@@ -1,6 +1,7 @@
 """The list of keys, the editor and Find. page.py runs these tests."""
 
 import json
+import re
 import urllib.parse
 import urllib.request
 
@@ -107,6 +108,34 @@ class KeysOfOneNode(AtTheKeys):
         self.browser.click(PUT)
         self.reads(STATUS, "Decided in block")
         self.assertEqual(self.cairn("get", "color").text, "mine\n")
+
+    def test_an_edit_keeps_the_lease(self) -> None:
+        self.cairn("put", "session", "1", "--ttl", "1h")
+        [lease] = re.findall("[0-9a-f]{16}", self.cairn("lease", "list").text)
+        self.open("session")
+        self.enter("#key-value", "2")
+        self.browser.click(PUT)
+        self.reads(STATUS, "Decided in block")
+        self.assertEqual(self.cairn("get", "session").text, "2\n")
+        self.reads(".detail", f"ends with the lease {lease}")
+        self.write("session", "3")
+        self.reads("#replace[open]", f"{lease}; the new value ends with it")
+        self.browser.click("#replace [value=replace]")
+        self.reads("#written .good", "decided")
+        self.cairn("lease", "revoke", lease)
+        self.browser.locate(".detail")
+        self.reads(".detail", "4 versions[^]*deleted")
+
+    def test_a_block_shows_all_its_requests(self) -> None:
+        self.cairn("fault", "slowDisk", "1", "200")
+        self.cairn("batch", stdin=b"".join(b"put k%d x\n" % i for i in range(600)))
+        block = max(self.cairn("chain", "--from", "1", "--json").lines,
+                    key=lambda each: len(each["requests"]))
+        self.assertGreater(len(block["requests"]), 100)
+        self.find(block["slot"])
+        self.reads("#block[open]", f"Block {block['slot']}")
+        self.assertEqual(self.texts("#block .requests .key"),
+                         [request["key"] for request in block["requests"]])
 
     def test_find_keeps_the_spaces_of_a_key(self):
         self.put("a", b"bare")

@@ -78,16 +78,23 @@ class Tunnel(AtThePage):
         self.select(leader)
         self.browser.click("#more summary")
         self.reads("#common", "Hold its votes")
-        self.browser.run("window.hold = document.querySelector(\"[data-does='Hold its votes']\")")
+        self.browser.run("hold = document.querySelector(\"[data-does^='Hold']\").onclick")
         self.tunnel.kill()
         self.sees("No node answers")
-        self.browser.run("hold.click()")  # as if pressed just before the page noticed
+        self.browser.run("hold()")  # as if pressed just before the page noticed
         self.reads("#done", f"^The outcome is unknown. Node {leader} did not answer")
         self.press("Start it")
         self.reads("#done", "^The outcome is unknown. cairn dev did not answer")
         self.press("Add a node")
         self.reads("#members", "The outcome is unknown")
+        self.happened("No node answers any more")
+        self.reads("#sentence", "no longer answers the recorder")
+        self.cairn("put", "missed", "1")
         self.forward()
+        self.happened("reaches the cluster again")
+        self.reads("#lanes", "gap|missed=1")  # The nodes keep their last events for a while.
+        self.assertNotRegex(self.browser.text("#events"), "majority again|does not answer any")
+        self.assertEqual(self.browser.text("#landmarks [data-does=Crash]:enabled"), "")
         self.is_well()
 
     def test_a_page_of_another_local_port_can_do_nothing(self):

@@ -102,6 +102,30 @@ class Browser:
         """As a person does: the element must be visible, and nothing may lie over it."""
         self._do(f"/element/{self.find(selector)}/click")
 
+    def locate(self, selector: str) -> dict[str, float]:
+        """Scrolls to the element, and returns its center in the window."""
+        return dict(self.run("""const element = document.querySelector(arguments[0]);
+            element.scrollIntoView({ block: 'nearest' });
+            const { x, y, width, height } = element.getBoundingClientRect();
+            return { x: x + width / 2, y: y + height / 2 }""", selector))
+
+    def click_at(self, point: dict[str, float], count: int = 1) -> None:
+        """Clicks whatever is there. The second click of a double click has the `count` 2."""
+        for event in ("mousePressed", "mouseReleased"):
+            self._devtools("Input.dispatchMouseEvent", type=event, button="left", clickCount=count,
+                           **point)
+
+    def open_tab(self, url: str) -> None:
+        """Opens the page in a new tab, which hides the current one."""
+        self.switch_to(self._do("/window/new", {"type": "tab"})["handle"])
+        self.open(url)
+
+    def tab(self) -> str:
+        return str(self._call("GET", f"/session/{self._session}/window"))
+
+    def switch_to(self, tab: str) -> None:
+        self._do("/window", {"handle": tab})
+
     def type(self, selector, text):
         self._do(f"/element/{self.find(selector)}/value", {"text": text})
 

@@ -47,6 +47,7 @@ remove_parts(html "<button [^>]*data-live" "</button>")
 remove_parts(html "<dialog " "</dialog>\n")
 remove_parts(style "/\\* (Writes and faults|One node|The chain|Charts) \\*/" "\n\n")
 string(REPLACE "Looking for the nodes …" "This recording needs a current browser with JavaScript. Save the file, and open it there." html "${html}")
+string(REPLACE "No event is recorded yet." "This file is a recording of a cairn cluster, but its script has not run. A web server may forbid scripts." html "${html}")
 remove_parts(html "<noscript>" "</noscript>\n")
 
 file(READ ${page}/cairn.svg icon HEX)

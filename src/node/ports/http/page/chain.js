@@ -5,7 +5,6 @@ import { transactionLines } from './transaction.js';
 import { verify } from './verify.js';
 
 const SHOWN = 16;
-const SHOWN_REQUESTS = 100;
 const SHOWN_TEXT = 400;
 const SEARCHED = 1000;
 const PRUNED = 410;  // the status of HTTP
@@ -152,8 +151,7 @@ export class Chain {
       h('h3', {}, plural(block.requests.length, 'request')),
       block.unchanged && h('p', { class: 'quiet' },
         'This block changed nothing. That happens to the retry of an applied request, to a failed condition, and to the delete of a missing key.'),
-      h('ol', { class: 'requests' }, block.requests.slice(0, SHOWN_REQUESTS).map((request) => this.request(request)),
-        block.requests.length > SHOWN_REQUESTS && h('li', { class: 'quiet' }, `and ${formatCount(block.requests.length - SHOWN_REQUESTS)} more`)));
+      h('ol', { class: 'requests' }, block.requests.map((request) => this.request(request))));
     if (!$('block').open) {
       $('block').showModal();
     }

@@ -6,10 +6,13 @@ export const CLIENT = -1;
 export function addClientEvents(events, catalog) {
   const [pendingByNode, sent, answered] = [new Map(events.map(({ node }) => [node, []])), new Set(), new Set()];
   const retried = new Set();  // "NODE ID" of each write that a node's port retries for its client
+  const unrefused = new Map();  // by ID: the number of transmissions that a node may have accepted
   const writeFields = (id) => ({ id, write: catalog.requests.has(id) ? { requests: [catalog.requests.get(id)] } : null });
   return events.flatMap((event) => {
     const { node, verb, id, time } = event;
     const pending = pendingByNode.get(node);
+    const isRefusal = verb === 'reply' && !event.slot && event.outcome !== 'unknown_outcome';
+    unrefused.set(id, Math.max((unrefused.get(id) ?? 0) + (verb === 'request') - isRefusal, 0));
     if (retried.has(`${node} ${id}`) && (verb === 'request' || (event.retried && event.awaited))) {
       return [];
     }
@@ -20,7 +23,7 @@ export function addClientEvents(events, catalog) {
       return [request, Object.assign(event, { verb: 'received', sent: request })];
     }
     if (verb === 'reply') {
-      Object.assign(event, writeFields(id), { verb: 'Reply', unchanged: catalog.changedNothing(id, event.slot) });
+      Object.assign(event, writeFields(id), { verb: 'Reply', isInDoubt: !event.slot && unrefused.get(id) > 0, unchanged: catalog.changedNothing(id, event.slot) });
       pending.splice(pending.indexOf(id), Number(pending.includes(id)));
       if (event.retried && event.awaited) {
         retried.add(`${node} ${id}`);
@@ -33,8 +36,8 @@ export function addClientEvents(events, catalog) {
       return [event, Object.assign(event, { to: CLIENT, arrival: { node: CLIENT, verb: 'received', time, sent: event } }).arrival];
     }
     // If events are missing, a reply may be among them.
-    const closed = ['crash', 'gap', 'omitted', 'silent', 'start'].includes(verb) ? new Set(pending.splice(0)) : [];
-    return [event, ...[...closed].filter((each) => verb === 'crash' && !answered.has(each))
+    const closed = ['crash', 'gap', 'omitted', 'start'].includes(verb) ? new Set(pending.splice(0)) : [];
+    return [event, ...[...closed].filter((each) => verb === 'crash' && event.when !== 'unreported' && !answered.has(each))
       .map((each) => ({ ...writeFields(each), node: CLIENT, verb: 'NoAck', time, cause: event }))];
   });
 }

@@ -2,7 +2,7 @@
 // one dies, the others go on telling.
 
 import { Recording } from './recording.js';
-import { readEvents } from './relay.js';
+import { closeIdleChannel, readEvents } from './relay.js';
 import { answer, call, request } from './request.js';
 import { buildGrid, gridCaption, summarizeStoredBlock } from './grid.js';
 import { headline } from './describe.js';
@@ -28,6 +28,7 @@ export class Cluster extends EventTarget {
   changed = false;
   table = null;  // the report with the newest table of members
   known = false;  // each node has answered, or a request to it has failed
+  isAsleep = false;  // it keeps no connection, and asks no node
   state = assess([]);  // as of the last 'change'
 
   async begin() {
@@ -55,7 +56,7 @@ export class Cluster extends EventTarget {
 
   /** A member that does not answer may be new, or have moved. */
   async search() {
-    if (this.table && this.members.some((node) => !node.up)) {
+    if (!this.isAsleep && this.table && this.members.some((node) => !node.up)) {
       await this.learn().catch(() => {});
     }
     setTimeout(() => this.search(), AGAIN_MS);
@@ -125,6 +126,12 @@ export class Cluster extends EventTarget {
    * stream, so only a failed request marks the node as down. */
   async watch(node) {
     let delay = AGAIN_MS;
+    while (this.isAsleep) {
+      node.stream?.abort();
+      closeIdleChannel();
+      this.recording.add(node.id, { verb: 'gap', time: this.recording.latest });
+      await new Promise((resolve) => { setTimeout(resolve, AGAIN_MS); });
+    }
     try {
       const now = await this.statusOf(node);
       if (now.id !== node.id) {
@@ -142,7 +149,7 @@ export class Cluster extends EventTarget {
         this.listen(node);
       }
       await this.loadRecent(node).catch(() => {});
-      while (isOpen(node.stream) && Date.now() - node.heard < SILENT_MS) {
+      while (!this.isAsleep && isOpen(node.stream) && Date.now() - node.heard < SILENT_MS) {
         await new Promise((resolve) => { setTimeout(resolve, 100); });
         delay = node.refuses ? AGAIN_MS : 0;
       }
@@ -193,7 +200,12 @@ export class Cluster extends EventTarget {
       return;
     }
     node.undecided = event.undecided ?? (node.now?.tip_hash === event.node.tip_hash ? node.undecided : []);
+    const isNewRun = node.now && node.now.start?.time !== event.node.start?.time;
     Object.assign(node, { now: event.node, directory: null, nextRead: 0 });
+    if (isNewRun) {
+      // All nodes may have lost the newest blocks, in a restore or after faked syncs.
+      this.dropBlocksAfter(Math.max(...this.all.map(({ now }) => now?.tip ?? 0), node.now.tip));
+    }
     node.heard = Date.now();
     node.up = true;
     this.seat(node.now);
@@ -205,11 +217,13 @@ export class Cluster extends EventTarget {
     this.change();
   }
 
+  dropBlocksAfter(last) { [...this.blocks.keys()].filter((slot) => slot > last).forEach((slot) => this.blocks.delete(slot)); }
+
   add(block) {
     const old = this.blocks.get(block.slot);
     // A restore has replaced the chain from this slot on.
     if (old && old.hash !== block.hash) {
-      [...this.blocks.keys()].filter((slot) => slot > block.slot).forEach((slot) => this.blocks.delete(slot));
+      this.dropBlocksAfter(block.slot);
     }
     // Only a node that has applied the block reports `unchanged`.
     this.blocks.set(block.slot, old?.hash === block.hash ? { ...old, ...block } : block);

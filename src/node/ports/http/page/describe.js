@@ -21,6 +21,15 @@ export const FAULT_DESCRIPTIONS = {
   fake_sync: 'Its disk only pretends to sync.',
 };
 
+const REPAIRS = {
+  ledger: 'rebuilt its ledger from what it could verify',
+  blocks: 'asked the others for the blocks that were lost',
+  checkpoint: 'fetched its checkpoint from the others',
+  state: 'rebuilt its keys from the chain',
+};
+/** Describes the `repaired` of a node's start. */
+export const describeRepairs = (repaired) => formatList(Object.keys(REPAIRS).filter((part) => repaired.includes(part)).map((part) => REPAIRS[part]));
+
 export const isCutOff = (node) => node.reach === 'alone' || node.reach === 'apart';
 const isDown = (node) => node.isEstablished && !node.up && !node.hidden;
 
@@ -57,7 +66,13 @@ export function describeDataSafety(state) {
   const lostState = idsWhere(state, (node) => node.lostState);
   return state.voters - lostState.length < state.quorum
     ? 'Too few nodes have kept their disks to readmit the others, and acknowledged writes may be lost: cairn recover rebuilds the cluster from what is left.'
-    : 'What was acknowledged stays on the disks.';
+    : describeFakeSyncs(state) || 'What was acknowledged stays on the disks.';
+}
+
+/** Returns a warning that replaces each promise of durability, or false if no node has faked syncs. */
+export function describeFakeSyncs(state) {
+  const ids = idsWhere(state, (node) => node.hasFakedSyncs);
+  return ids.length > 0 && `A power cut can lose acknowledged writes, because ${clause(ids, 'has', 'have')} faked syncs.`;
 }
 
 /** Lists all problems, worst first. A node appears only with its worst problem. */

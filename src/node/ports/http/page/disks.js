@@ -3,7 +3,7 @@
 import { $, blockLabel, formatCount, h, rem, setChildren } from './dom.js';
 
 const MAX_SLOTS = 8;
-const [LABELS_REM, CELL_REM] = [14, 5.2];
+const [LABELS_REM, CELL_REM] = [13.2, 5.9];
 
 export class Disks {
   constructor() {

@@ -86,15 +86,19 @@ export function toBytes(value) {
   return typeof value === 'string' ? new TextEncoder().encode(value)
     : Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0));
 }
+/** Doubles the backslashes that a reader could mistake for a part of an escape. */
+const escapeBackslashes = (text) => text.replace(/(\\+)(x[0-9a-f]{2}|u\{|(?![\t\n]|\r\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])?/gu,
+  (all, backslashes, next) => (next ? backslashes + all : all));
+const escapeQuoted = (text) => text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 /**
  * Returns at most `maxLength` characters of a key or value. Truncated text ends with the size and
  * an FNV-1a checksum, so that different values look different.
  */
-export function formatValue(value, maxLength = 120) {
+export function formatValue(value, maxLength = 120, escape = escapeBackslashes) {
   const bytes = toBytes(value);
   const isText = typeof value === 'string';
   const hex = (number, digits = 2) => number.toString(16).padStart(digits, '0');
-  const text = isText ? escapeInvisible(value).replace(/(?![\t\n]|\r\n)\p{Cc}/gu, (char) => `\\x${hex(char.charCodeAt(0))}`)
+  const text = isText ? escapeInvisible(escape(value)).replace(/(?![\t\n]|\r\n)\p{Cc}/gu, (char) => `\\x${hex(char.charCodeAt(0))}`)
     : Array.from(bytes.subarray(0, maxLength), (byte) => hex(byte)).join(' ');
   const size = `${formatBytes(bytes.length)}${isText ? '' : ', not text'}`;
   if (text.length <= maxLength) {
@@ -103,6 +107,8 @@ export function formatValue(value, maxLength = 120) {
   const checksum = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
   return `${text.slice(0, maxLength)} … (${size}, checksum ${hex(checksum, 8)})`;
 }
+/** Like formatValue, but puts text in quotes. */
+export const quoteValue = (value, maxLength) => (typeof value === 'string' ? `"${formatValue(value, maxLength, escapeQuoted)}"` : formatValue(value, maxLength));
 /** Like formatValue, but quotes a key that begins or ends with white space. */
 export const formatKey = (key, maxLength) => (/^\s|\s$/.test(key) ? `"${formatValue(key, maxLength)}"` : formatValue(key, maxLength));
 /** Returns an element that shows the value, with a button that expands a truncated value. */

@@ -3,7 +3,7 @@
 import { expandable, formatBytes, formatCount, formatDateTime, formatKey, h, percentEncode, plural, setChildren, toBytes } from './dom.js';
 import { detectLineEnds, restoreLineEnds } from './lines.js';
 import { proofButton, receiptButton } from './receipt.js';
-import { CONDITION_FAILED, putWithConfirmation } from './write.js';
+import { CONDITION_FAILED, putPath, putWithConfirmation } from './write.js';
 
 const MAX_KEY_LENGTH = 300;
 const MAX_VALUE_LENGTH = 4000;
@@ -81,7 +81,7 @@ export class Editor {
 
   /** Fills the form from the newest version, unless that would discard what the user has typed. */
   fill() {
-    const { revision, value } = this.latest;
+    const { revision, value, lease } = this.latest;
     this.delete.hidden = revision === 0;
     if (this.base && !this.fields.hidden && this.draft !== this.base.value && this.draft !== value) {
       this.remark.textContent = 'The key has changed since you began to edit it.';
@@ -92,7 +92,8 @@ export class Editor {
     this.fields.hidden = this.put.hidden = ends === 'none' || ends === 'mixed';
     this.value.value = this.fields.hidden ? '' : value;
     this.crlf.checked = ends === 'crlf';
-    this.remark.textContent = { none: `Its value is not text: ${formatBytes(toBytes(value).length)}.`, mixed: `Its value ${MIXED_LINE_ENDS}` }[ends] ?? '';
+    this.remark.textContent = { none: `Its value is not text: ${formatBytes(toBytes(value).length)}.`, mixed: `Its value ${MIXED_LINE_ENDS}` }[ends]
+      ?? (lease ? `It ends with the lease ${lease}, also after a Put.` : '');
   }
 
   item({ time, deleted, value, slot, revision }) {
@@ -108,7 +109,7 @@ export class Editor {
     this.status.textContent = 'Writing …';
     try {
       const reply = await (key === undefined ? putWithConfirmation(cluster, target, body)
-        : cluster.ask(`/${operation}?key=${percentEncode(key)}&revision=${this.base.revision}`, { method: 'POST', body }));
+        : cluster.ask(operation === 'put' ? putPath(key, this.base) : `/del?key=${percentEncode(key)}&revision=${this.base.revision}`, { method: 'POST', body }));
       // The write is decided, even if this read fails.
       const page = reply && await cluster.ask(`/history?key=${percentEncode(target)}`).catch(() => undefined);
       if (reply && keys.editor === this) {

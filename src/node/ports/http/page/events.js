@@ -1,8 +1,8 @@
 // Describes the changes between two cluster states (state.js) for the page's event list. Pure. Each
 // consequence is read from the later state, never assumed from the kind of event.
 
-import { formatCount, formatList, formatNodes, plural } from './dom.js';
-import { clause, describeDataSafety, describeNetwork, describeWrites, FAULT_DESCRIPTIONS, idsWhere, isCutOff, joinSentences, linksClause, sentence } from './describe.js';
+import { formatCount, formatNodes, plural } from './dom.js';
+import { clause, describeDataSafety, describeFakeSyncs, describeNetwork, describeRepairs, describeWrites, FAULT_DESCRIPTIONS, idsWhere, isCutOff, joinSentences, linksClause, sentence } from './describe.js';
 
 const makeEvent = (words, why, kind) => ({ words, why, kind });
 
@@ -94,13 +94,6 @@ function classifyStart(oldNode, node) {
   return start.repaired.length > 0 ? 'repaired' : 'ordinary';
 }
 
-const REPAIRS = {
-  ledger: 'rebuilt its ledger from what it could verify',
-  blocks: 'asked the others for the blocks that were lost',
-  checkpoint: 'fetched its checkpoint from the others',
-  state: 'rebuilt its keys from the chain',
-};
-
 function startEvent(start, node, nodeEvent, verbPhrase) {
   const { tip, repaired, decided = tip } = node.now.start;
   const withoutVote = (why) => (node.role === 'learner' ? 'It is a learner, so no vote is lost.'
@@ -113,7 +106,7 @@ function startEvent(start, node, nodeEvent, verbPhrase) {
     replaced: () => nodeEvent('starts as a new incarnation.', withoutVote('Its disk may lack promises that it has made'), 'bad'),
     restored: () => nodeEvent('starts from a restored directory.', `Its chain ended at block ${formatCount(tip)}.`, 'good'),
     repaired: () => nodeEvent(`${verbPhrase}, and found damage on its disk.`,
-      joinSentences(`It ${formatList(Object.keys(REPAIRS).filter((part) => repaired.includes(part)).map((part) => REPAIRS[part]))}.`, since), 'busy'),
+      joinSentences(`It ${describeRepairs(repaired)}.`, since), 'busy'),
     ordinary: () => nodeEvent(`${verbPhrase}.`, joinSentences(`It started from its own disk, which had the chain up to block ${formatCount(decided)}${
       tip > decided ? `, and ${plural(tip - decided, 'undecided block')}` : ''}.`, since), 'good'),
   }[start]();
@@ -144,7 +137,8 @@ function clusterEvents(old, now, lastLeader) {
     old.majority && !now.majority && anyNodeUp && makeEvent('There is no majority.', joinSentences(describeWrites(now), describeDataSafety(now)), 'bad'),
     !old.majority && now.majority && lastLeader > 0 && makeEvent('There is a majority again.', describeWrites(now), 'good'),
     now.leader > 0 && now.leader !== lastLeader && makeEvent(`Node ${now.leader} leads now.`,
-      `At least ${now.quorum} of ${plural(now.voters, 'voter')} elected it. Each ${write} was on the disk of one of them or more, so the leader has them all.`, 'good'),
+      `At least ${now.quorum} of ${plural(now.voters, 'voter')} elected it. ${
+        describeFakeSyncs(now) || `Each ${write} was on the disk of one of them or more, so the leader has them all.`}`, 'good'),
     now.base > old.base && old.nodes.some((node) => node.now) && makeEvent(`The blocks below ${formatCount(now.base)} are pruned.`,
       'A majority has the same checkpoint of the keys at that block. It replaces them, and their disk space is freed.', 'good'),
   ];

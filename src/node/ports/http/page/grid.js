@@ -1,6 +1,6 @@
 // Builds the live grid of disks, which shows each node's block in each recent slot. Pure.
 
-import { capitalize, formatCount, formatList, formatNodes, formatSlots, formatValue, truncate } from './dom.js';
+import { capitalize, formatCount, formatList, formatNodes, formatSlots, quoteValue } from './dom.js';
 
 /**
  * Returns the `width` newest slots and a row for each node of cluster.js. `chain` maps slots to
@@ -27,7 +27,7 @@ export function buildGrid(nodes, chain, width) {
 
 /** Converts a block from a stopped node's directory into a block summary with `requests`. */
 export function summarizeStoredBlock({ first_request: request, ...block }) {
-  const quoted = (bytes) => JSON.stringify(truncate(formatValue(bytes), 60));
+  const quoted = (bytes) => quoteValue(bytes, 60);
   const put = request?.op === 'put' ? { put: request.key, value: request.value } : request?.value?.then?.length === 1 && request.value.then[0];
   return !request?.op ? block : { ...block, requests: [put?.put ? { op: 'put', key: quoted(put.put), value: quoted(put.value ?? '') } : { op: request.op, key: quoted(request.key) }] };
 }
@@ -53,15 +53,18 @@ export function gridCaption({ rows }, selected) {
   if (row?.problem) {
     return `Node ${row.id}'s directory: ${row.problem}`;
   }
+  if (row?.disk.power_loss) {
+    return `${capitalize(row.disk.power_loss)}.`;
+  }
   if (row) {
     const { promised, decided, tip } = row.disk;
     return `Node ${row.id}'s ${row.source} shows that it had ${formatList([promised ? `promised ballot ${promised}` : 'promised nothing',
       tip > decided ? `accepted ${formatSlots(decided + 1, tip)}, with no decision stored` : `stored the decided blocks up to slot ${formatCount(tip)}`])}.${
-      row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}${row.disk.power_loss ? ` ${capitalize(row.disk.power_loss)}.` : ''}`;
+      row.cells.some(({ variant }) => variant > 0) ? ' ≠: its peers have another block.' : ''}`;
   }
   const idsWithCell = (test) => rows.filter(({ cells }) => cells.some(test)).map(({ id }) => id);
   const rivals = idsWithCell(({ variant }) => variant > 0);
   const ballot = rows.find(({ disk }) => disk?.promised)?.disk.promised;
   return rivals.length > 0 ? `Only one block can be decided in a slot: ≠ marks a competing block at ${formatNodes(rivals)}.`
-    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A block is decided once a majority has synced it and reported that to the leader.`;
+    : `${ballot ? `Ballot ${ballot} is round ${ballot.replace('.', ' of node ')}. ` : ''}A node decides a block once it knows that a majority has synced it.`;
 }

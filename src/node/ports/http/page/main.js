@@ -29,12 +29,19 @@ let scene = null;  // the state at the timeline's step; null: the present
 const timeline = new Timeline(cluster, (shown, time) => {
   scene = shown;
   $('pause').textContent = scene ? 'Go live' : 'Pause';
+  $('controls').inert = Boolean(scene);  // Writes and faults would act on the present, which a step does not show.
   story.showUntil(time);
   update();
 });
 $('pause').onclick = () => (scene ? timeline.goLive() : timeline.go(Infinity));
-// Writes and faults act on the present, so the page returns there to show their effect.
-$('controls').addEventListener('click', (event) => event.target.closest('button') && timeline.goLive());
+
+// A double click's second click would act again, or press a button that the first one has revealed.
+document.addEventListener('click', (event) => {
+  if (event.detail > 1 && event.target.closest('form button, #faults button, #pause, .link')) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}, true);
 
 const ring = new Ring({
   select(id) {
@@ -46,7 +53,6 @@ const ring = new Ring({
 /** Either end of the link can cut or restore it. */
 async function toggleLink(a, b) {
   const path = `/fault?do=${cluster.link(a, b) === 'cut' ? 'fixLink' : 'failLink'}&a=${a}&b=${b}`;
-  timeline.goLive();
   try {
     await cluster.ask(path, { method: 'POST' }, cluster.nodes.get(cluster.nodes.get(a).up ? a : b));
   } catch (error) {
@@ -63,7 +69,7 @@ function update() {
   if (cluster.known) {
     showHeadline(view.headline(), Boolean(scene));
   }
-  ring.update(view, shown);
+  ring.update(view, shown, Boolean(scene));
   disks.update(view, shown);
   story.update();
   members.update();
@@ -88,10 +94,25 @@ document.addEventListener('securitypolicyviolation', async ({ blockedURI }) => {
   }
 });
 
+// A browser opens only six connections to a port for all its tabs, so a hidden tab gives its own to a visible one.
+// A single tab goes on recording while its user works in another window.
+const tabs = new BroadcastChannel('cairn');
+function announceTab() {
+  cluster.isAsleep &&= document.hidden;
+  tabs.postMessage(document.hidden);
+}
+tabs.onmessage = ({ data: isOtherHidden }) => {
+  cluster.isAsleep = document.hidden;
+  if (isOtherHidden && !document.hidden) {
+    announceTab();
+  }
+};
+document.addEventListener('visibilitychange', announceTab);
+announceTab();
+
 await cluster.begin();
 $('name').textContent = cluster.name;
 ring.toggle = cluster.allowFaults && toggleLink;
-ring.hint();
 initSaveButton(cluster);
 setInterval(() => document.hidden || timeline.refresh(), REDRAW_MS);
 new Charts(cluster);

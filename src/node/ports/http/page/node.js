@@ -31,20 +31,26 @@ export class NodePanel {
     const { up, now, heard, log } = node;
     $('node-title').textContent = `Node ${id}`;
     this.draw('facts', [id, up, now, up || heard, this.standing(node)], () => this.facts(node));
-    const faults = this.cluster.allowFaults && this.cluster.known ? this.faults(node, state) : { common: [], rare: [] };
     $('faults-title').textContent = this.cluster.allowFaults ? `Try it on node ${id}` : 'Faults';
     $('forbidden').hidden = this.cluster.allowFaults;
     $('more').hidden = !this.cluster.allowFaults && !this.cluster.dev;
-    for (const [name, rows] of Object.entries(faults)) {
-      this.draw(name, rows, () => rows.filter(Boolean).map(([label, command, run]) => h('li', {},
-        run && h('button', { onclick: run, 'data-does': label, class: 'quiet' }, label), h('code', {}, command))));
+    for (const [name, rows] of Object.entries(this.cluster.allowFaults ? this.faults(node, state) : {})) {
+      rows.filter(Boolean).forEach((row, i) => this.drawButton($(name).children[i] ?? $(name).appendChild(h('li', {}, h('button', { class: 'quiet' }), h('code'))), row));
     }
     if (this.draw('past', [id, log.at(-1)?.number, log[0]?.time], () => this.past(node))) {
       showNewestLine();
     }
   }
 
-  /** Draws a part again only if it has changed, so that no button vanishes under a finger. */
+  /** Updates a row in place, so that its button keeps the focus and a press that has begun. */
+  drawButton({ children: [button, code] }, [label, command, run]) {
+    Object.assign(button, { onclick: run || null, disabled: !run || !this.cluster.known });
+    if (button.dataset.does !== label || code.textContent !== command) {
+      [button.dataset.does, button.textContent, code.textContent] = [label, label, command];
+    }
+  }
+
+  /** Draws a part again only if it has changed, so that it keeps its selection and its scroll position. */
   draw(name, facts, make) {
     const key = JSON.stringify(facts);
     if (this.drawn[name] === key) {
@@ -94,43 +100,45 @@ export class NodePanel {
       [...now.notes, ...now.differences ?? []].map((note) => h('p', { class: 'quiet' }, `${note}.`)));
   }
 
-  /** Returns two lists of buttons, each as its label, its command and its action. */
+  /**
+   * Returns two lists of buttons, each as its label, its command and its action. The rows are the same in every state, so
+   * that none moves: a button that does not apply has no action.
+   */
   faults(node, state) {
     const { id, up, now } = node;
-    const fault = (name, isCrash = false) => () => this.do(node, () =>
-      this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash, name === 'failProcess' || name === 'wipe');
-    const dev = (name, nodes = id) => () => this.do(node, () => this.cluster.askDev(`/${name}?node=${nodes}`));
+    const fault = (name, isCrash = false) => up && (() => this.do(node, () =>
+      this.cluster.ask(`/fault?do=${name}`, { method: 'POST' }, node), isCrash, name === 'failProcess' || name === 'wipe'));
+    const isDev = Boolean(this.cluster.dev);
+    const dev = (name, nodes = id) => isDev && (() => this.do(node, () => this.cluster.askDev(`/${name}?node=${nodes}`)));
     const paused = state.word === 'paused';
-    const full = this.isFull(now);
-    const has = (...names) => names.some((name) => now.faults[name]);
+    const has = (...names) => up && names.some((name) => now.faults[name]);
     // A delayed Accept dies with the leader, so only the leader's own disk gets the block.
-    const loses = up && has('crash_after') && has('delay');
+    const loses = has('crash_after') && has('delay');
     const both = (first, second, isCrash) => async () => await fault(first)() && fault(second, isCrash)();
-    const crash = (when) => up && (has(`crash_${when}`) && !loses ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
+    const crash = (when) => (has(`crash_${when}`) && !loses ? ['Cancel the crash', `cairn fault crash ${id} off`, fault('crashOff')]
       : [`Crash ${when} sync`, `cairn fault crash ${id} ${when}`, fault(`crash${capitalize(when)}`, true)]);
     const common = [
-      !up && ['Start it', `cairn ${this.cluster.dev ? 'dev start' : 'server'} ${id}`, this.cluster.dev && dev('start')],
-      !up && this.cluster.dev && ['Start all', 'cairn dev start', dev('start', 'all')],
-      up && ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')],
+      up ? ['Kill it', `cairn fault failProcess ${id}`, fault('failProcess')] : ['Start it', `cairn ${isDev ? 'dev start' : 'server'} ${id}`, dev('start')],
       crash('before'),
       crash('after'),
       loses ? ['Cancel the crash', `cairn fault crash ${id} off\ncairn fault delay ${id} 0`, both('crashOff', 'delay&ms=0')]
-        : state.word === 'leader' && this.cluster.voters.length > 2 && ['Lose next write', `cairn fault delay ${id} 100\ncairn fault crash ${id} after`, both('delay&ms=100', 'crashAfter', true)],
-      up && (has('hold_accepted', 'hold_promise', 'hold_decided') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
-        : ['Hold its votes', `cairn fault hold ${id} accepted`, fault('holdAccepted')]),
+        : ['Lose next write', `cairn fault delay ${id} 100\ncairn fault crash ${id} after`,
+          state.word === 'leader' && this.cluster.voters.length > 2 && both('delay&ms=100', 'crashAfter', true)],
+      has('hold_accepted', 'hold_promise', 'hold_decided') ? ['Release its votes', `cairn fault release ${id}`, fault('release')]
+        : ['Hold its votes', `cairn fault hold ${id} accepted`, fault('holdAccepted')],
     ];
     const rare = [
-      up && (paused ? ['Resume it', `cairn fault resume ${id}`, fault('resume')]
-        : ['Pause it', `cairn fault pause ${id}`, fault('pause')]),
-      up && !paused && (full ? ['Free its disk', `cairn fault fullDisk ${id} off`, fault('freeDisk')]
-        : ['Fill its disk', `cairn fault fullDisk ${id} on`, fault('fullDisk')]),
-      up && (has('fake_sync') ? ['Really sync', `cairn fault fakeSync ${id} off`, fault('realSync')]
-        : ['Fake its syncs', `cairn fault fakeSync ${id} on`, fault('fakeSync')]),
-      this.cluster.dev && ['Cut its power', `cairn dev power-off ${id}`, dev('power-off')],
-      this.cluster.dev && ['Cut all power', 'cairn dev power-off all', dev('power-off', 'all')],
-      up && !paused && ['Wipe its disk', `cairn fault wipe ${id}`, fault('wipe')],
-      this.cluster.dev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
-      node.role && ['Remove it', `cairn ${this.cluster.dev ? 'dev' : 'member'} remove ${id}`, this.cluster.dev && (() => this.members.change(`/remove?node=${id}`))],
+      paused ? ['Resume it', `cairn fault resume ${id}`, fault('resume')] : ['Pause it', `cairn fault pause ${id}`, fault('pause')],
+      up && this.isFull(now) ? ['Free its disk', `cairn fault fullDisk ${id} off`, !paused && fault('freeDisk')]
+        : ['Fill its disk', `cairn fault fullDisk ${id} on`, !paused && fault('fullDisk')],
+      has('fake_sync') ? ['Really sync', `cairn fault fakeSync ${id} off`, fault('realSync')]
+        : ['Fake its syncs', `cairn fault fakeSync ${id} on`, fault('fakeSync')],
+      isDev && ['Cut its power', `cairn dev power-off ${id}`, dev('power-off')],
+      isDev && ['Cut all power', 'cairn dev power-off all', dev('power-off', 'all')],
+      isDev && ['Start all', 'cairn dev start', this.cluster.members.some((each) => !each.up) && dev('start', 'all')],
+      ['Wipe its disk', `cairn fault wipe ${id}`, !paused && fault('wipe')],
+      isDev && ['Damage a file', `cairn dev damage ${id}`, dev('damage')],
+      ['Remove it', `cairn ${isDev ? 'dev' : 'member'} remove ${id}`, isDev && node.role && (() => this.members.change(`/remove?node=${id}`))],
     ];
     return { common, rare };
   }

@@ -3,13 +3,9 @@
 const MAX_EVENTS = 10000;
 /** A full recording prefers to keep this many events before and after a fault or an election. */
 const CONTEXT_EVENTS = 150;
-const NOTABLE_EVENTS = ['crash', 'silent', 'start', 'Prepare', 'AcceptSync'];
+const NOTABLE_EVENTS = ['crash', 'start', 'Prepare', 'AcceptSync'];
 /** A node's state follows from the last event of each of these kinds. */
 const STATE_EVENTS = ['state', 'synced', 'decided', 'start', 'crash', 'silent', 'gap', 'directory'];
-/** A node that resumes within this time was only slow. */
-const STALL_US = 3e6;
-/** Equal messages within this time can't be told apart by their times. */
-const NEAR_US = 1e5;
 
 export class Recording {
   /** Keeps only the events that pass `isWanted`, and at most `limit` of them. */
@@ -21,7 +17,10 @@ export class Recording {
     return this.lanes.get(node) ?? this.lanes.set(node, { events: [], number: 0, ended: true }).get(node);
   }
 
-  /** Adds the `start` from a node's status and the events from its stream. Ignores duplicates. */
+  /**
+   * Adds the `start` from a node's status and the events from its stream. The time of the start
+   * names the process run, and a run numbers its events, so duplicates and gaps are certain.
+   */
   ingest(node, start, events) {
     const lane = this.lane(node);
     if (start && start.time !== lane.started) {
@@ -45,7 +44,7 @@ export class Recording {
     this.lane(node).alive = this.latest;
   }
 
-  /** Records that the node no longer answers, unless it has reported its crash. */
+  /** Records that the node no longer answers, unless its end or a gap is already recorded. */
   markSilent(node, before = Infinity) {
     if (!this.lane(node).ended) {
       this.add(node, { verb: 'silent', time: Math.min(this.lane(node).alive, before) });
@@ -63,10 +62,18 @@ export class Recording {
   add(node, event) {
     const lane = this.lane(node);
     const verb = event.verb === 'more' ? 'gap' : event.verb;
-    if (!this.isWanted({ ...event, verb }) || (verb === 'gap' && (lane.events.at(-1)?.verb ?? 'gap') === 'gap')) {
+    if (!this.isWanted({ ...event, verb })) {
       return;
     }
-    lane.ended = ['crash', 'silent', 'directory'].includes(verb);
+    // Only a new run or a stopped directory proves that a silent process has ended.
+    if (lane.events.at(-1)?.verb === 'silent') {
+      const silent = lane.events.pop();
+      lane.events.push(...['start', 'directory'].includes(verb) ? [{ ...silent, verb: 'crash', when: 'unreported' }] : []);
+    }
+    if (verb === 'gap' && (lane.events.at(-1)?.verb ?? 'gap') === 'gap') {
+      return;
+    }
+    lane.ended = ['crash', 'silent', 'gap', 'directory'].includes(verb);
     lane.events.push({ ...event, verb, node });
     this.latest = Math.max(this.latest, event.time);
     this.added += 1;
@@ -117,80 +124,34 @@ export class Recording {
   /** Returns copies of all events. A message precedes its arrival even if clocks differ. */
   ordered() {
     const queues = [...this.lanes.values()].map(({ events }) => events.flatMap((event, i) => expand({ ...event }, events[i + 1])));
-    pairMessages(queues.flat());
+    linkArrivals(queues.flat());
     const done = new Set();
     const isReady = ([{ sent }]) => !sent || done.has(sent);
     for (let open = byFirstEvent(queues); open.length > 0; open = byFirstEvent(open)) {
-      const cycle = findCycle(open, isReady);
-      if (cycle) {
-        breakCycle(cycle);
-      } else {
-        done.add(open.find(isReady).shift());
-      }
+      done.add((open.find(isReady) ?? open[0]).shift());
     }
     return [...done];
   }
 }
 
-/**
- * Adds the node's first state and a `replay` event to a start. Removes a `silent` event that the
- * node's next event disproves.
- */
+/** Adds the node's first state and a `replay` event to a start. */
 function expand(event, next) {
   if (event.verb === 'start') {
     const { blocks, role } = next?.disk && next.disk.tip === event.tip && next.disk.accepted === event.accepted ? next : {};
     Object.assign(event, { blocks, role });
     return event.replayed > 0 ? [event, { ...event, verb: 'replay' }] : [event];
   }
-  const resumes = next && !['start', 'directory', 'omitted'].includes(next.verb) && next.time - event.time < STALL_US;
-  return event.verb === 'silent' && resumes ? [] : [event];
+  return [event];
 }
 
 const byFirstEvent = (queues) => queues.filter((queue) => queue.length > 0).sort((a, b) => a[0].time - b[0].time || a[0].node - b[0].node);
 
-/** Returns the queues that wait for each other's messages and so block the first queue, or null. */
-function findCycle(queues, isReady) {
-  const path = [];
-  let [queue] = queues;
-  while (!isReady(queue) && !path.includes(queue)) {
-    path.push(queue);
-    const sender = queue[0].sent.node;
-    queue = queues.find(([{ node }]) => node === sender);
-  }
-  return isReady(queue) ? null : path.slice(path.indexOf(queue));
-}
-
-/**
- * A cycle means that an arrival's own message is not recorded, and that it was linked with a later,
- * equal one. Unlinks the arrival that most precedes its message, and passes the message on.
- */
-function breakCycle(cycle) {
-  const lead = ([{ time, sent }]) => sent.time - time;
-  const [queue] = cycle.sort((a, b) => lead(b) - lead(a));
-  const [orphan] = queue;
-  const { sent } = orphan;
-  sent.arrival = queue.find((event) => !event.sent && event.time - orphan.time < NEAR_US
-    && ['verb', 'from', 'message', 'ballot', 'slot'].every((field) => event[field] === orphan[field]));
-  orphan.sent = undefined;
-  if (sent.arrival) {
-    sent.arrival.sent = sent;
-  }
-}
-
-/**
- * Links each arrival with a matching message, by setting `sent` and `arrival`. Picks the oldest
- * match within 0.1 s, or else the nearest.
- */
-function pairMessages(events) {
-  const sent = new Map();
-  for (const event of events.filter(({ to, cut }) => to && !cut)) {
-    const key = [event.node, event.to, event.verb, event.ballot, event.slot].join();
-    sent.set(key, [...sent.get(key) ?? [], event]);
-  }
-  for (const event of events.filter(({ verb }) => verb === 'received')) {
-    const equal = sent.get([event.from, event.node, event.message, event.ballot, event.slot].join()) ?? [];
-    const distance = ({ time }) => Math.max(Math.abs(time - event.time), NEAR_US);
-    event.sent = equal.sort((a, b) => distance(a) - distance(b) || a.time - b.time).shift();
+/** Sets `sent` on each arrival, and `arrival` on the message that has the same id. */
+function linkArrivals(events) {
+  const messages = events.filter((event) => event.message_id);
+  const sent = new Map(messages.filter(({ to }) => to).map((event) => [`${event.node} ${event.message_id}`, event]));
+  for (const event of messages.filter(({ from }) => from)) {
+    event.sent = sent.get(`${event.from} ${event.message_id}`);
     if (event.sent) {
       event.sent.arrival = event;
     }

@@ -4,7 +4,7 @@ const HEAD_END = '\r\n\r\n';
 
 const calls = new Map();  // The controllers of the unfinished replies, by number.
 let lastCall = 0;
-let channel = null;  // A promise of the channel's id.
+let channel = null;  // { id, abort }: a promise of the channel's id, and its AbortController.
 
 /** Yields the JSON events of a server-sent event stream as they arrive. */
 export async function* readEvents(reply) {
@@ -26,10 +26,18 @@ function endCall(call, error) {
   return calls.delete(call);
 }
 
+/** Gives the channel's connection back to the browser, unless a call still needs it. */
+export function closeIdleChannel() {
+  if (calls.size === 0) {
+    channel?.abort.abort();
+    channel = null;
+  }
+}
+
 /** Passes the channel's id to `onOpen`, then delivers replies until the connection ends. */
-async function listen(onOpen) {
+async function listen(onOpen, signal) {
   try {
-    const events = readEvents(await fetch('relay', { method: 'POST' }));
+    const events = readEvents(await fetch('relay', { method: 'POST', signal }));
     onOpen((await events.next()).value);
     for await (const { call, base64 } of events) {
       if (base64) {
@@ -41,8 +49,10 @@ async function listen(onOpen) {
   } catch {
     onOpen();
   }
-  channel = null;
-  [...calls.keys()].forEach((call) => endCall(call));
+  if (!signal.aborted) {
+    channel = null;
+    [...calls.keys()].forEach((call) => endCall(call));
+  }
 }
 
 /** Like fetch, but for a URL such as "relay:3/status". */
@@ -51,8 +61,9 @@ export async function relayFetch(url, { method = 'GET', headers, body = '', sign
   const call = (lastCall += 1);
   const reader = new ReadableStream({ start: (controller) => { calls.set(call, controller); } }).getReader();
   const fields = Object.entries({ ...headers, 'Content-Length': new Blob([body]).size }).map((field) => `\r\n${field.join(': ')}`);
-  channel = channel ?? new Promise(listen);
-  const id = channel;
+  const abort = new AbortController();
+  channel = channel ?? { id: new Promise((resolve) => { listen(resolve, abort.signal); }), abort };
+  const { id } = channel;
   const post = async (query, bytes) => fetch(`relay?channel=${await id}&call=${call}${query}`, { method: 'POST', body: bytes });
   const sent = post(`&node=${node}`, new Blob([`${method} ${path} HTTP/1.0`, ...fields, HEAD_END, body]))
     .then(async (reply) => reply.ok || endCall(call, Object.assign(new Error((await reply.json()).message), { status: reply.status })))

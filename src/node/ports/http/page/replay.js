@@ -17,9 +17,12 @@ const TRACKED_SLOTS = 64;
  *   table    null if unknown, or { at, members }
  *   disk     null if unknown, or { promised, accepted, tip, decided, hashes }. `decided` is the
  *            slot that is stored as decided, and `hashes` maps slots to block hashes
- *   isStale  it has stopped answering, so its disk may hold more than `disk` shows
+ *   isStale  its last events may be missing, so its disk may hold more than `disk` shows
  */
 export const UNKNOWN = { up: null, role: null, decided: 0, links: null, cuts: [], lost: [], faults: [], full: false, table: null, disk: null, isStale: false };
+
+/** Returns true if the event's node is the leader of its ballot, which is written ROUND.NODE. */
+export const isOwnBallot = ({ node, ballot }) => ballot?.endsWith(`.${node}`);
 
 /** Returns the newest table of members that any node has. */
 export const newestTable = (states) => [...states.values()].map((state) => state?.table).filter(Boolean).sort((a, b) => b.at - a.at)[0];
@@ -33,6 +36,8 @@ export const newestTable = (states) => [...states.values()].map((state) => state
  *   adopts    on a sync that accepts the log in a new ballot
  *   lost      on a sync that removes an undecided block:
  *             { slot, block, winner, isReplaced, retriedIn }
+ *   fakers    on a reply: the nodes that only pretend to sync
+ *   unsynced  on a crash that discards blocks whose syncs were faked: { first, slot }
  *   survived  on a new leader's decision of adopted blocks: { first, slot, block, holders }
  */
 export function replay(events) {
@@ -50,8 +55,12 @@ export function replay(events) {
       if (ballot !== before.disk.promised) {
         promises.set(ballot, new Map(promises.get(ballot)).set(node, before.disk));
       }
-    } else if (event.by) {
+    } else if (event.by && isOwnBallot(event)) {
       event.survived = findSurvivors(event, promises.get(ballot) ?? [], catalog);
+    } else if (verb === 'reply') {
+      event.fakers = [...states.keys()].filter((id) => states.get(id).faults.includes('fake_sync')).sort();
+    } else if (verb === 'crash' && before.faults.includes('fake_sync') && event.nextDisk?.tip < before.disk?.tip) {
+      event.unsynced = { first: event.nextDisk.tip + 1, slot: before.disk.tip };
     }
     states.set(node, event.state);
   }
@@ -78,7 +87,7 @@ function lookAhead(events, nextDisks) {
     const { node, verb } = event;
     Object.assign(event, { next: next.get(node), nextDisk: nextDisks.get(node) });
     next.set(node, event);
-    const isIntact = verb === 'start' && event.tip > 0 && !event.repaired?.length;
+    const isIntact = verb === 'start' && event.tip > 0 && !event.repaired?.some((part) => part !== 'state');
     nextDisks.set(node, isIntact ? makeDisk(event, event.blocks) : verb === 'directory' ? event.nextDisk ?? makeDisk(event, event.blocks) : null);
   }
 }
@@ -88,6 +97,8 @@ function stateUpdate(before, event) {
   switch (verb) {
     case 'gap':
       return { ...UNKNOWN, table: before.table };
+    case 'silent':
+      return { ...UNKNOWN, table: before.table, disk: before.disk, decided: before.decided, isStale: true };
     case 'omitted':
     case 'directory':
       return {};
@@ -99,12 +110,12 @@ function stateUpdate(before, event) {
         table: event.members && { at: event.members_at, members: event.members },
         ...event.disk && { decided: event.decided, disk: makeDisk(event.disk, event.blocks) } };
     }
-    case 'crash':
-    case 'silent': {
-      // The directory may have been replaced with an older copy.
-      const isNextDiskValid = nextDisk && !(nextDisk.decided < before.disk?.decided || parseInt(nextDisk.promised, 10) < parseInt(before.disk?.promised, 10));
+    case 'crash': {
+      // Unless the syncs were faked, a directory that is behind has been replaced with an older copy.
+      const isNextDiskValid = nextDisk && (before.faults.includes('fake_sync')
+        || !(nextDisk.decided < before.disk?.decided || parseInt(nextDisk.promised, 10) < parseInt(before.disk?.promised, 10)));
       const disk = event.when === 'wipe' ? makeDisk({}) : isNextDiskValid ? nextDisk : before.disk;
-      return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: verb === 'silent' && !isNextDiskValid };
+      return { up: false, disk, decided: disk?.decided ?? before.decided, isStale: event.when === 'unreported' && !isNextDiskValid };
     }
     case 'start':
       return { ...UNKNOWN, up: true, role: event.role ?? null, links: {}, table: before.table, disk: event.tip === undefined ? null : makeDisk(event, event.blocks), decided: event.decided ?? 0 };

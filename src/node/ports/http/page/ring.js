@@ -46,10 +46,8 @@ export class Ring {
     const group = svg('g', {},
       svg('line', { ...line, class: 'wire' }), svg('line', { ...line, class: 'touch' }),
       svg('path', { class: 'cross', d: 'M-6 -6L6 6M6 -6L-6 6', transform: middle }));
-    const press = () => this.toggle(a, b);
+    const press = () => this.isPast || this.toggle(a, b);
     if (this.toggle) {
-      group.setAttribute('role', 'button');
-      group.setAttribute('tabindex', '0');
       group.addEventListener('click', press);
       group.addEventListener('keydown', (event) => {
         if (event.key === 'Enter' || event.key === ' ') {
@@ -70,9 +68,13 @@ export class Ring {
   hint(a, b) {
     this.hinted = [a, b];
     const cut = a && this.view.link(a, b) === 'cut';
-    $('hint').replaceChildren(...(!this.toggle ? []
-      : a ? [`${cut ? 'Restore' : 'Cut'} this link: `, h('code', {}, `cairn fault ${cut ? 'fixLink' : 'failLink'} ${a} ${b}`)]
-        : ['Press a link to cut it, or a node to select it.']));
+    const [text, command = ''] = this.isPast ? ['Press Go live to write, or to inject a fault.']
+      : a ? [`${cut ? 'Restore' : 'Cut'} this link: `, `cairn fault ${cut ? 'fixLink' : 'failLink'} ${a} ${b}`] : ['Press a link to cut it, or a node to select it.'];
+    // An unchanged hint is not drawn again, so that an error in its place stays.
+    if (this.toggle && text + command !== this.lastHint) {
+      this.lastHint = text + command;
+      $('hint').replaceChildren(text, h('code', {}, command));
+    }
   }
 
   node(id, radius) {
@@ -97,18 +99,19 @@ export class Ring {
     return part;
   }
 
-  /** `view` is the cluster or a scene. */
-  update(view, selected) {
-    this.view = view;
+  /** `view` is the cluster or a scene. The links of a past step are no buttons. */
+  update(view, selected, isPast) {
+    Object.assign(this, { view, isPast });
+    const isButton = this.toggle && !isPast;
     this.build(view.ids);
     for (const { a, b, group } of this.links) {
       const state = view.link(a, b);
       group.setAttribute('class', `link ${state}`);
-      group.setAttribute('aria-label', `Link between nodes ${a} and ${b}: ${state}${this.toggle ? `. Press to ${state === 'cut' ? 'restore' : 'cut'} it` : ''}`);
+      group.setAttribute('role', isButton ? 'button' : 'img');
+      group.setAttribute('tabindex', isButton ? '0' : '-1');
+      group.setAttribute('aria-label', `Link between nodes ${a} and ${b}: ${state}${isButton ? `. Press to ${state === 'cut' ? 'restore' : 'cut'} it` : ''}`);
     }
-    if (this.hinted?.[0]) {
-      this.hint(...this.hinted);
-    }
+    this.hint(...this.hinted ?? []);
     for (const [id, part] of this.parts) {
       const state = view.badge(id);
       part.group.setAttribute('class', `node ${state.kind}${id === selected ? ' selected' : ''}`);

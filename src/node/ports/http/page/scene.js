@@ -94,7 +94,7 @@ export class Scene {
     const down = this.all.filter(({ up, disk }) => up === false && disk);
     const node = down.find(({ id }) => id === selected) ?? down[0];
     if (!node) {
-      return this.all.every(({ disk }) => disk) ? 'Each row shows what the node had synced at this step. A block is decided once the leader knows that a majority has it.'
+      return this.all.every(({ disk }) => disk) ? 'Each row shows what the node had synced at this step. A node decides a block once it knows that a majority has synced it.'
         : '? marks a disk that the recording does not show at this step.';
     }
     const { promised, tip } = node.disk;

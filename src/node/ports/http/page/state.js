@@ -72,6 +72,7 @@ function assessNode({ id, role, joins, leaves, removed, up, hidden, now }, old) 
     votes: role === 'voter' && (up ? VOTING_ROLES.includes(live.role) : !lostState),
     isForming: live.role === 'forming',
     full: Boolean(live.full),
+    hasFakedSyncs: Boolean(old.hasFakedSyncs || live.faults.fake_sync),
     holdsVotes: Boolean(live.faults.hold_accepted),
     activity: live.installs ? 'installs' : live.lost > 0 ? 'repairs' : live.goal - live.applied > CATCH_UP_THRESHOLD ? 'catches up' : null,
     round: parseInt(live.ballot, 10) || 0,

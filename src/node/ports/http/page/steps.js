@@ -2,8 +2,8 @@
 
 import { addClientEvents, CLIENT } from './clients.js';
 import { blockLabel, capitalize, escapeInvisible, formatCount, formatList, formatNodes, formatSlots, plural, truncate } from './dom.js';
-import { replay } from './replay.js';
-import { FAULT_DESCRIPTIONS } from './describe.js';
+import { isOwnBallot, replay } from './replay.js';
+import { clause, describeRepairs, FAULT_DESCRIPTIONS } from './describe.js';
 
 const PAUSE_US = 150000;
 // Widths in the units of the drawing.
@@ -21,6 +21,8 @@ const CRASHES = {
   'after sync': 'crashes just after the sync: its disk has the data, but it has acknowledged that to nobody',
   wipe: 'loses its disk, and with it all its promises and blocks',
   restart: 'restarts itself, to load a checkpoint or to repair its disk',
+  stop: 'stops cleanly',
+  unreported: 'stops answering, and its process ends without a recorded report, as after kill -9 or a power cut. Its last events may be missing',
 };
 
 /** Maps each kind of state change (replay.js) to a function that returns [label, description]. */
@@ -44,25 +46,38 @@ const CHANGES = {
   },
 };
 
-function describeReply({ outcome, unchanged, slot, reason, awaited, retried, write }) {
+function describeReply({ outcome, unchanged, slot, reason, awaited, retried, isInDoubt, write, fakers }) {
   if (retried && awaited) {
-    return ['unanswered', 'retries', `can't complete the write${labelSuffix(write)} yet: ${escapeInvisible(reason)}. It tries again by itself until the request over HTTP times out`];
+    return ['unanswered', 'retries', `can't complete the write${labelSuffix(write)} yet: ${escapeInvisible(reason)}. It tries again by itself until the request over HTTP times out${
+      isInDoubt ? '. Until then the outcome is unknown' : ''}`];
   }
   const decided = `decided in slot ${formatCount(slot)}`;
   const failure = outcome === 'condition_failed' ? 'its condition has failed' : escapeInvisible(reason);
   const [label, result] = unchanged ? ['no change', `changed nothing${failure && `, because ${failure}`}. Its block is ${decided} all the same`]
     : outcome === 'ok' ? ['ok', `is ${decided}`]
       : outcome === 'condition_failed' ? ['failed', `is ${decided}, but ${failure}, so at most its else branch has run`]
-        : outcome === 'unknown_outcome' ? ['unknown', `has an unknown outcome: ${failure}`] : ['refused', `is refused, so this attempt changed nothing: ${failure}`];
+        : outcome === 'unknown_outcome' ? ['unknown', `has an unknown outcome: ${failure}`]
+          : isInDoubt ? ['unknown', `has an unknown outcome: an earlier attempt may still be applied, although this one is refused: ${failure}`] : ['refused', `is refused, so this attempt changed nothing: ${failure}`];
   return !awaited ? ['unanswered', 'client gone', `can't answer, because the client no longer waits. The write${labelSuffix(write)} ${result}`]
-    : label === 'ok' ? ['client', label, `acknowledges the write${labelSuffix(write)} to the client. It ${result}, and survives any crash`]
+    : label === 'ok' ? ['client', label, `acknowledges the write${labelSuffix(write)} to the client. It ${result}, ${
+      fakers.length > 0 ? `but a power cut can lose it, because ${clause(fakers, 'only pretends', 'only pretend')} to sync` : 'and survives any crash'}`]
       : ['unanswered', label, `answers the client that the write${labelSuffix(write)} ${result}`];
+}
+
+function describeStart({ state: { disk, decided }, repaired = [], saved_state: saved, from_checkpoint: isCheckpoint, replayed }) {
+  const found = !disk ? 'starts, but the recording does not show what its disk holds' : disk.tip === 0 ? 'starts with an empty log'
+    : `starts, and finds on its disk ${formatPromise(disk.promised)} and its log ${upTo(disk.tip)}${
+      disk.tip > decided ? `, with no decision for ${formatSlots(decided + 1, disk.tip)}` : ''}`;
+  const keys = saved > 0 ? `It loads its keys from ${isCheckpoint ? 'the checkpoint of' : 'the state saved at'} slot ${formatCount(saved)}`
+    : replayed > 0 && 'It rebuilds its keys from the decided blocks';
+  return [repaired.length > 0 ? 'start, repair' : 'start', [found, repaired.length > 0 && `It found damage, so it ${describeRepairs(repaired)}`, keys].filter(Boolean).join('. ')];
 }
 
 /** Maps each visible event to a function for [style, label, description]. `to` is the receivers. */
 const STEP_KINDS = {
   Request: (e, to) => ['client', truncate(blockLabel(e.write), 14), `sends ${e.isRetry ? 'the same write' : 'a write'}${labelSuffix(e.write)} to ${to}${
-    e.isRetry ? ' again. Its request ID is the same, so it takes effect at most once' : ''}`],
+    e.isRetry ? ' again. Its request ID is the same, so it takes effect at most once' : ''}${
+    e.write?.requests[0].op === 'fence' ? '. A fence is an empty write, after which an abandoned write of this client can no longer be applied' : ''}`],
   Reply: describeReply,
   NoAck: (e) => ['unanswered', 'no ack', `gets no acknowledgement of its write${labelSuffix(e.write)} from node ${
     e.cause.node}, whose process has ended. The write may survive or be lost, so a new attempt is safe only with a condition or with the same request ID`],
@@ -75,24 +90,26 @@ const STEP_KINDS = {
   AcceptSync: (e, to) => ['block', 'AcceptSync', `leads in ballot ${e.ballot}, and asks ${to} to accept its whole log ${upTo(e.slot)}${
     e.count ? `, sending ${formatSlots(e.slot - e.count + 1, e.slot)} along` : ''}`],
   Accept: (e, to) => ['block', `Accept ${e.slot}`, `asks ${to} to accept ${e.first ? 'the blocks' : 'a block'} for ${formatRange(e)} in ballot ${e.ballot}`],
-  Accepted: (e, to) => ['vote', 'Accepted', `votes: it reports to ${to} that its disk holds the log of ballot ${e.ballot} ${upTo(e.slot)}`],
+  Accepted: (e, to) => ['vote', 'Accepted', `${isOwnBallot(e) ? 'sends its own vote to a follower that has forwarded a write' : 'votes'}: it reports to ${
+    to} that its disk holds the log of ballot ${e.ballot} ${upTo(e.slot)}`],
   ForwardWrite: (e, to) => ['fetch', 'Forward', `forwards a client's write to ${to}`],
   Behind: (e, to) => ['fetch', 'Behind', `reports to ${to} that it needs the log of ballot ${e.ballot}`],
   Fetch: (e, to) => ['fetch', 'Fetch', `asks ${to} for ${formatRange(e)}`],
   Blocks: (e, to) => ['fetch', 'Blocks', e.slot ? `sends ${to} the decided ${formatRange(e)}, read from node ${e.node}'s own disk` : `has no blocks for ${to}`],
   Part: (e, to) => ['fetch', 'Part', `sends ${to} a part of the checkpoint at ${formatRange(e)}, which replaces the pruned blocks`],
   received: (e) => ['missing', `${e.refusal ? 'rejects' : 'gets'} ${e.message}`, e.refusal
-    ? `rejects node ${e.from}'s ${e.message} by rule ${e.refusal}` : `receives ${e.message} from node ${e.from}, but the sender's trace is missing`],
+    ? `rejects node ${e.from}'s ${e.message} by rule ${e.refusal}` : `receives ${e.message} from node ${e.from}, but the recording does not show when it was sent`],
   synced: (e) => [e.lost ? 'loss' : 'sync', e.lost ? `sync, ${e.lost.isReplaced ? 'replaces' : 'drops'} ${e.lost.slot}` : 'sync', e.repeats ? `records slot ${formatCount(e.state.decided)} as decided`
+    : e.state.faults.includes('fake_sync') ? `only pretends to sync its disk, so a power cut can lose the end of its log ${upTo(e.slot)}`
     : e.adopts ? `syncs its disk, so its log ${upTo(e.slot)} now counts as accepted in ballot ${e.accepted}`
     : `syncs its disk, so ${e.ballot === e.accepted ? `its log ${upTo(e.slot)}` : `${formatPromise(e.ballot)} and its log ${upTo(e.slot)}`} will survive a crash`],
-  decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${formatRange(e)}, which a majority has on disk: ${formatNodes(e.by)}`]
+  decided: (e) => (e.by ? ['decision', `decided ${e.slot}`, `decides ${formatRange(e)}, which a majority has on disk: ${formatNodes(e.by)}${
+    isOwnBallot(e) ? '' : '. It has the leader\'s vote and its own, so it need not wait for the leader\'s decision'}`]
     : ['vote', '✓', `learns${e.from ? ` from node ${e.from}` : ''} of the decision for ${formatRange(e)}`]),
-  crash: (e) => ['crash', `✕ ${['wipe', 'restart'].includes(e.when) ? e.when : 'crash'}`, CRASHES[e.when] ?? 'is killed, and keeps only what it has synced'],
-  silent: () => ['crash', '✕ silent', 'stops answering at about this point, so its last events may be missing'],
-  start: ({ state: { disk, decided } }) => ['start', 'start', !disk ? 'starts, but the recording does not show what its disk holds'
-    : disk.tip === 0 ? 'starts with an empty log' : `starts, and finds on its disk ${formatPromise(disk.promised)} and its log ${upTo(disk.tip)}${
-      disk.tip > decided ? `, with no decision for ${formatSlots(decided + 1, disk.tip)}` : ''}. It rebuilds its keys from the decided blocks`],
+  crash: (e) => [e.when === 'stop' ? 'change' : 'crash', `✕ ${['wipe', 'restart', 'stop'].includes(e.when) ? e.when : 'crash'}`,
+    `${CRASHES[e.when] ?? 'is killed, and keeps only what it has synced'}${e.unsynced ? `. Its disk loses ${formatRange(e.unsynced)}, which it had only pretended to sync` : ''}`],
+  silent: () => ['missing', 'gap', 'may have had events from here on, but it no longer answers the recorder. Either its process has ended, or the connection is lost'],
+  start: (e) => ['start', ...describeStart(e)],
   replay: (e) => ['start', 'replay', `replays ${plural(e.replayed, 'decided block')} from its own disk${
     e.keys === null ? '' : `, which gives ${plural(e.keys, 'key')}`}`],
   gap: () => ['missing', 'gap', 'may have had events here that are not recorded, for example because nobody watched or too many came at once'],
@@ -112,15 +129,21 @@ export const LANDMARKS = {
   'Surviving write': ({ survived }) => survived,
   Restart: ({ verb, tip, lost_chain: wiped }) => verb === 'start' && (tip !== 0 || wiped),
   'Catch-up': ({ verb, slot, messages }) => (verb === 'Blocks' && slot > 0) || messages.some(({ arrival }) => arrival?.catchesUp),
-  'Lost write': ({ lost }) => lost,
+  'Lost write': ({ lost, unsynced }) => lost || unsynced,
 };
 
 /** Returns the indexes of the steps that match the landmark `name`. */
-export function findLandmarks(steps, name) {
-  // If all nodes end in silence, the cluster was stopped, which does not count as a crash.
-  const ends = [...new Map(steps.filter(({ node }) => node !== CLIENT).map((step) => [step.node, step])).values()];
-  const stops = ends.every(LANDMARKS.Crash) ? ends.filter(({ verb }) => verb === 'silent') : [];
-  return steps.flatMap((step, i) => (LANDMARKS[name](step) && !stops.includes(step) ? [i] : []));
+export const findLandmarks = (steps, name) => steps.flatMap((step, i) => (LANDMARKS[name](step) ? [i] : []));
+
+/**
+ * Returns the index of the step that Play shows after step `at`. Of the ordinary writes before the
+ * next fault, election or restart, it shows the first, and the acknowledgement of the last.
+ */
+export function nextToPlay(steps, at) {
+  const isNotable = (step) => ['change', 'crash', 'election', 'start'].includes(step.style) || Object.values(LANDMARKS).some((test) => test(step));
+  const isAck = ({ verb, style }) => verb === 'Reply' && style === 'client';
+  const notable = steps[at] && isAck(steps[at]) ? steps.findIndex((step, i) => i > at && isNotable(step)) : -1;
+  return Math.max(at + 1, steps.findLastIndex((step, i) => i < notable && isAck(step)));
 }
 
 /**
@@ -147,8 +170,9 @@ export function buildSteps(recorded) {
       minX = width + PAUSE_WIDTH;
     }
     time = Math.max(time, event.time);
-    // No message causes a start, a kill or a fault, so only time places them.
-    const isTimed = ['start', 'silent', 'state'].includes(event.verb) || (event.verb === 'crash' && !event.when.endsWith('sync'));
+    // No recorded message causes a start, a kill, a fault or an unmatched arrival, so only time places them.
+    const isTimed = ['start', 'silent', 'state'].includes(event.verb) || (event.verb === 'received' && !event.sent)
+      || (event.verb === 'crash' && !event.when.endsWith('sync'));
     minX = isTimed ? Math.max(minX, width + SPACE) : minX;
     event.opensElection = event.verb === 'Prepare' && !ballots.has(event.ballot) && Boolean(ballots.add(event.ballot));
     markCatchUp(lane, event);
@@ -163,7 +187,7 @@ export function buildSteps(recorded) {
       continue;
     }
     // The heartbeat or the answer that brings a decision to a follower is not recorded.
-    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.verb === 'Reply' ? decision : event.cause?.end ?? event.sent?.end + ARROW_WIDTH;
+    const cause = event.verb === 'decided' ? lanes.get(event.from)?.decision : event.verb === 'Reply' ? event.slot > event.state.decided && decision : event.cause?.end ?? event.sent?.end + ARROW_WIDTH;
     const { last } = lane;
     event.x = Math.max(minX, lane.x + ((event.sent && last?.label) || last?.to ? PADDING : 0), cause || 0, event.verb === 'Request' ? lanes.get(event.to)?.x ?? 0 : 0);
     event.end = event.x;

@@ -57,12 +57,22 @@ export class Story {
       this.changedAt = Date.now();
       this.since ??= this.changedAt;
       clearTimeout(this.timer);
-      this.timer = setTimeout(() => this.tellAll(describeEvents(this.before, this.cluster.state, this.lastLeader)),
+      this.timer = setTimeout(() => this.tellChanges(),
         Math.min(REST_MS, this.since + LATEST_MS - Date.now()));
-    } else if (!this.since) {
+    } else if (!this.since && !this.isCutOff) {
       this.before = state;
     }
     this.seen = seen;
+  }
+
+  /** If no node answers, the page may be cut off. It then compares later states with the last one that it knew. */
+  tellChanges() {
+    const [wasCutOff, { before }] = [this.isCutOff, this];
+    this.isCutOff = this.cluster.up.length === 0;
+    const change = this.isCutOff ? { words: 'No node answers any more.', why: 'Either all nodes are down, or this page can\'t reach them.', kind: 'bad' }
+      : { words: 'This page reaches the cluster again.', kind: 'good' };
+    this.tellAll([...this.isCutOff === Boolean(wasCutOff) ? [] : [change], ...this.isCutOff ? [] : describeEvents(before, this.cluster.state, this.lastLeader)]);
+    this.before = this.isCutOff ? before : this.before;
   }
 
   tellAll(events) {

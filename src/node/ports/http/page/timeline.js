@@ -4,7 +4,7 @@ import { CLIENT } from './clients.js';
 import { $, formatDuration, formatTime, h, rem, setChildren, svg } from './dom.js';
 import { stateAt } from './replay.js';
 import { Scene } from './scene.js';
-import { ARROW_WIDTH, buildSteps, findLandmarks, LANDMARKS } from './steps.js';
+import { ARROW_WIDTH, buildSteps, findLandmarks, LANDMARKS, nextToPlay } from './steps.js';
 
 const PLAY_INTERVAL_MS = 2000;
 // Drawing units per rem, so that the drawing scales with the text. page.css repeats TOP and LANE.
@@ -27,7 +27,7 @@ export class Timeline {
       }
     });
     setChildren($('landmarks'), Object.keys(LANDMARKS).map((name) =>
-      h('button', { class: 'quiet', 'data-does': name, hidden: true, onclick: () => this.jump(name) }, name)));
+      h('button', { class: 'quiet', 'data-does': name, disabled: true, onclick: () => this.jump(name) }, name, h('sup'))));
     new ResizeObserver(() => this.scroll()).observe($('lanes'));
   }
 
@@ -40,7 +40,8 @@ export class Timeline {
       this.newest = buildSteps(recording.ordered());
       for (const button of $('landmarks').children) {
         const { length } = findLandmarks(this.newest.steps, button.dataset.does);
-        Object.assign(button, { hidden: length === 0, textContent: button.dataset.does + (length > 1 ? ` ×${length}` : '') });
+        button.disabled = length === 0;
+        button.lastChild.textContent = length > 1 ? length : '';
       }
     }
     if (!this.paused && this.steps !== this.newest.steps) {
@@ -95,7 +96,7 @@ export class Timeline {
     const crash = findLandmarks(this.steps, 'Crash').at(-1) ?? -1;
     const request = this.steps.findLastIndex(({ verb }, i) => verb === 'Request' && i < crash);
     const isOpen = request >= 0 && this.steps.some(({ cause }) => cause === this.steps[crash]);
-    this.go(this.at < this.steps.length - 1 ? this.at + 1 : isOpen ? request : crash);
+    this.go(this.at < this.steps.length - 1 ? nextToPlay(this.steps, this.at) : isOpen ? request : crash);
     if (this.at < this.steps.length - 1) {
       this.playTimer = setTimeout(() => this.play(), PLAY_INTERVAL_MS);
       $('play').textContent = 'Stop';
@@ -118,7 +119,7 @@ export class Timeline {
     this.marks = steps.map(({ node, x, end, style, label, to }, i) => svg('g', { class: `step ${style}`, 'data-node': node, onclick: () => this.go(i) },
       svg('rect', { x, y: y(node) - MARK / 2, width: end - x, height: MARK, rx: to ? MARK / 2 : 2 }),
       svg('text', { x: (x + end) / 2, y: y(node) + 4 }, label)));
-    const outages = steps.filter(({ style }) => style === 'crash').map(({ node, end }) => svg('line', {
+    const outages = steps.filter(({ verb }) => verb === 'crash').map(({ node, end }) => svg('line', {
       class: 'outage', x1: end, x2: steps.find((step) => step.node === node && step.x > end)?.x ?? '100%', y1: y(node), y2: y(node) }));
     setChildren($('names'), lanes.map((id) => h('li', {}, id === CLIENT ? 'client' : `node ${id}`)));
     setChildren($('lanes'), svg('svg', { width: `${width / UNITS_PER_REM}rem`, height: `${height / UNITS_PER_REM}rem`, viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'xMinYMin', 'aria-hidden': 'true' },

@@ -1,6 +1,6 @@
 // Formats the JSON of a transaction as lines in the notation of `cairn txn`. Pure.
 
-import { formatValue } from './dom.js';
+import { quoteValue } from './dom.js';
 
 const FIELDS = ['value', 'version', 'created', 'revision', 'lease'];
 const OPTIONS = { previous: 'prev', count_only: 'count', keep_value: 'ignore-value', keep_lease: 'ignore-lease' };
@@ -11,7 +11,7 @@ const formatOptions = (fields, quoted) => Object.entries(fields).map(([name, val
 
 /** Returns the lines, with each key and value truncated to `maxLength` characters. */
 export function transactionLines({ compare, then, else: otherwise }, maxLength) {
-  const quoted = (bytes) => (typeof bytes === 'string' ? `"${formatValue(bytes.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n'), maxLength)}"` : formatValue(bytes, maxLength));
+  const quoted = (bytes) => quoteValue(bytes, maxLength);
   const comparison = ({ key, is, ...rest }) => {
     const field = FIELDS.find((name) => name in rest);
     const { [field]: expected, ...range } = rest;

@@ -10,7 +10,7 @@ import { Timeline } from './timeline.js';
 
 const EARLIER_STEPS = 12;
 
-function view({ name, ids, events }) {
+function view({ name, ids, events, ends_early: endsEarly }) {
   const recording = new Recording(isRecorded, Infinity);
   recording.load(events);
 
@@ -20,7 +20,8 @@ function view({ name, ids, events }) {
   $('events').removeAttribute('aria-live');
   const end = recording.latest > 0 ? ` from ${new Date(recording.latest / 1000).toLocaleString('en-GB')}` : '';
   $('hint').textContent = `This is a recording${end}. It contains keys and values, but only those in the client's lane.${
-    events.some(({ verb }) => verb === 'omitted') ? ' It was full, so some events are omitted.' : ''}`;
+    events.some(({ verb }) => verb === 'omitted') ? ' It was full, so some events are omitted.' : ''}${endsEarly ? ' It was full, so it ends early.' : ''}`;
+  $('sentence').textContent = 'No event is recorded.';
   showHeadline({ kind: 'busy', words: 'Nothing happened during this recording.', reason: '' });
 
   const [ring, disks] = [new Ring({}), new Disks()];

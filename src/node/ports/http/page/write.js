@@ -1,18 +1,14 @@
 // The form that writes a key through a chosen node, and the dialog that confirms an overwrite.
 
-import { $, formatCount, formatKey, formatTime, formatValue, h, percentEncode, setChildren } from './dom.js';
+import { $, formatCount, formatKey, formatTime, formatValue, h, percentEncode, setChildren, truncate } from './dom.js';
 
 export const CONDITION_FAILED = 412;  // HTTP status
 const MAX_TEXT_LENGTH = 300;
+const MAX_STATUS_KEY_LENGTH = 30;
 const READ_TIMEOUT_MS = 2000;
 
-// A double click's second click would write again, or press a button that the first one revealed.
-document.addEventListener('click', (event) => {
-  if (event.detail > 1 && event.target.closest('form button')) {
-    event.preventDefault();
-    event.stopPropagation();
-  }
-}, true);
+/** Returns the path that replaces this version of a key, and keeps its lease. */
+export const putPath = (key, { deleted, revision, lease }) => `/put?key=${percentEncode(key)}&revision=${deleted ? 0 : revision}${lease ? '&keep_lease=1' : ''}`;
 
 /**
  * Writes a key that the user believes to be new, or unchanged since `revision`. If the key has
@@ -28,7 +24,7 @@ export async function putWithConfirmation(cluster, key, body, { node, revision =
       return null;
     }
     try {
-      return await cluster.ask(`/put?key=${percentEncode(key)}&revision=${current.deleted ? 0 : current.revision}`, { method: 'POST', body }, node);
+      return await cluster.ask(putPath(key, current), { method: 'POST', body }, node);
     } catch (error) {
       if (error.status !== CONDITION_FAILED) {
         throw error;
@@ -38,7 +34,7 @@ export async function putWithConfirmation(cluster, key, body, { node, revision =
   }
 }
 
-function confirmReplace(key, { value, slot }) {
+function confirmReplace(key, { value, slot, lease }) {
   const dialog = $('replace');
   const brief = (text) => h('dd', { class: 'value' }, text);
   if (dialog.open) {
@@ -46,7 +42,8 @@ function confirmReplace(key, { value, slot }) {
   }
   setChildren(dialog,
     h('h2', { id: 'replace-title' }, 'This key exists. Replace its value?'),
-    h('dl', {}, h('dt', {}, 'key'), brief(formatKey(key, MAX_TEXT_LENGTH)), h('dt', {}, 'value'), brief(formatValue(value, MAX_TEXT_LENGTH)), h('dt', {}, 'since'), h('dd', {}, `block ${formatCount(slot)}`)),
+    h('dl', {}, h('dt', {}, 'key'), brief(formatKey(key, MAX_TEXT_LENGTH)), h('dt', {}, 'value'), brief(formatValue(value, MAX_TEXT_LENGTH)), h('dt', {}, 'since'), h('dd', {}, `block ${formatCount(slot)}`),
+      lease && [h('dt', {}, 'lease'), h('dd', {}, `${lease}; the new value ends with it too`)]),
     h('form', { method: 'dialog', class: 'row' },
       h('button', { value: 'keep', class: 'quiet', autofocus: true }, 'Keep it'), h('button', { value: 'replace' }, 'Replace it')));
   dialog.returnValue = '';
@@ -61,7 +58,6 @@ export class WriteForm {
     this.cluster = cluster;
     this.written = new Map();  // revisions of this form's writes, replaced without confirmation
     this.pending = new Map();  // the last unanswered write of each key
-    this.sent = 0;
     $('write').addEventListener('submit', (event) => {
       event.preventDefault();
       this.submit($('write-key').value, $('write-value').value);
@@ -70,9 +66,9 @@ export class WriteForm {
 
   /** Serializes the writes of a key, so that none mistakes an earlier one for another client's. */
   async submit(key, value) {
-    const last = this.pending.get(key);
-    if (last?.value !== value) {
-      const write = { value, done: this.send(key, value, last?.done) };
+    const [last, through] = [this.pending.get(key), $('write-node').value];
+    if (last?.value !== value || last.through !== through) {
+      const write = { value, through, done: this.send(key, value, last?.done) };
       this.pending.set(key, write);
       await write.done;
       if (this.pending.get(key) === write) {
@@ -92,18 +88,18 @@ export class WriteForm {
 
   async send(key, value, earlier) {
     const node = this.cluster.nodes.get(Number($('write-node').value)) || this.cluster.voice;
-    this.sent += 1;
-    const { sent } = this;
+    // Each write has its own line, which stays until a write begins after it has ended.
+    const line = h('span');
+    setChildren($('written'), line, [...$('written').querySelectorAll('.waits')]);
     const showStatus = (message, kind = '') => {
-      if (sent === this.sent) {
-        setChildren($('written'), h('time', {}, formatTime(Date.now())), ' ', h('span', { class: kind }, message));
-      }
+      Object.assign(line, { className: kind, title: message });
+      setChildren(line, h('time', {}, formatTime(Date.now())), ` ${truncate(formatKey(key), MAX_STATUS_KEY_LENGTH)}: ${message}`);
     };
     if (!node || !node.up) {
       showStatus(`${node ? `Node ${node.id} does not answer` : 'No node answers'}, so nothing was sent.`, 'bad');
       return;
     }
-    showStatus(`Writing through node ${node.id} …`);
+    showStatus(`Writing through node ${node.id}${earlier ? ', after the earlier write of this key' : ''} …`, 'waits');
     await earlier;
     try {
       const reply = await putWithConfirmation(this.cluster, key, value, { node, revision: this.written.get(key) });
