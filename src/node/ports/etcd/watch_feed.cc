@@ -153,6 +153,7 @@ void WatchFeed::CheckNode(Micros sent_at) {
     if (bridge_->TimeSinceLastTurn() >= api::kLoopStallTimeout ||
         Loop::now() >= sent_at + ops::Timeouts().timeout) {
       EvictAll();
+      Poll();  // Watches that join again get a new call, with its own timeout.
     }
   });
 }

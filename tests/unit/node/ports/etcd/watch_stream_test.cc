@@ -700,12 +700,7 @@ TEST_F(WatchStreamTest, AnUnreadStreamHoldsNoEventsAndMissesNone) {
 }
 
 TEST_F(WatchStreamTest, AStreamServesAllWatchesOfItsPortAndRefusesMore) {
-  loop_.AnswerWith([this](const InboundCall& call) {
-    // Asking the store for each waiting call in each turn would take too long.
-    const auto& range = std::get<api::RangeCall>(call.body);
-    const bool waits = range.wait_ms > 0 && range.revision >= bridge_.facts().revision;
-    return waits ? std::nullopt : Answer(call);
-  });
+  waits_ = false;  // This test can take longer than the feed waits for a node.
   Put("a", std::string(200, 'v'));
   Send(std::vector<WatchRequest>(kMaxWatchesPerPort + 1, Key("a", 2)));
   const Texts texts = Events();
