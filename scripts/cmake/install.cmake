@@ -1,5 +1,5 @@
 # What `cmake --install build --prefix DIR` installs. Each component is one Debian package
-# (package.cmake). docs/reference/running.md lists the files.
+# (package.cmake). docs/operate/deploy.md lists the files.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 

@@ -1,4 +1,4 @@
-# Builds the Debian package from this clone, and installs it into a small image. See docs/use/container.md.
+# Builds the Debian package from this clone, and installs it into a small image. See docs/use/install.md.
 #
 #   docker build -t cairn -f scripts/container/Dockerfile .
 ARG BASE=docker.io/library/debian:12-slim

@@ -1,6 +1,6 @@
 # Three nodes with keys. Each has a volume with its own key and data, and no port is published.
 # Other services reach etcd's API at node1:2379 to node3:2379, with a password and without TLS.
-# See docs/use/container.md.
+# See docs/use/install.md.
 #
 #   docker compose up -d --wait
 #   docker compose run --rm cairn put color green

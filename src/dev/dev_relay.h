@@ -2,7 +2,7 @@
 // Relays requests from the page of `cairn dev` to the nodes' HTTP ports, so that a tunnel needs
 // only the page's port. A browser opens at most six connections to a port, and event streams and
 // pending writes would use them up. So all replies share one stream, the page's channel. See
-// docs/reference/http.md for the protocol.
+// docs/internals/page.md for the protocol.
 
 #include <cstdint>
 #include <map>

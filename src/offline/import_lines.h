@@ -1,5 +1,5 @@
 #pragma once
-// An import source for the JSON lines that `cairn export` prints (docs/reference/backups.md). It
+// An import source for the JSON lines that `cairn export` prints (docs/operate/import.md). It
 // holds one line in memory at a time, and skips empty lines and comments.
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-"""The image of scripts/container runs the commands of docs/use/container.md.
+"""The image of scripts/container runs the commands of docs/use/install.md.
 
     tests/acceptance/container.py                part of scripts/acceptance.sh
     tests/acceptance/container.py --keep-image   tests the image of the last run, and builds none
@@ -72,7 +72,7 @@ def run(*words, **options):
 
 def documented(start):
     """Returns the words of each command of the manual that begins like this."""
-    page = (ROOT / "docs/use/container.md").read_text("utf-8")
+    page = (ROOT / "docs/use/install.md").read_text("utf-8")
     return [shlex.split(line) for line in re.findall(f"(?m)^    ({start} .*)", page)]
 
 

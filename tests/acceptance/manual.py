@@ -42,12 +42,12 @@ def with_ports(code, cluster):
 
 
 def python(cluster):
-    code = with_ports(code_of("python-and-go.md", "python"), cluster)
+    code = with_ports(code_of("etcd.md", "python"), cluster)
     compare("Python", code, run([sys.executable, "-c", code], cluster))
 
 
 def go(cluster):
-    code = with_ports(code_of("python-and-go.md", "go"), cluster)
+    code = with_ports(code_of("etcd.md", "go"), cluster)
     if (GOPATH / "src/go.etcd.io/etcd/clientv3").is_dir():  # Debian 12
         code = code.replace("etcd/client/v3", "etcd/clientv3")
     (cluster.directory / "main.go").write_text(code, "utf-8")
@@ -88,7 +88,7 @@ def with_keys(cluster):
         print(line, file=file)  # The last table is that of the client.
     cluster.form()
     header = f'client.session.headers["Authorization"] = "{token}"\nclient.put('
-    code = with_ports(code_of("python-and-go.md", "python"), cluster)
+    code = with_ports(code_of("etcd.md", "python"), cluster)
     code = code.replace("client.put(", header, 1)
     compare("Python with a token", code, run([sys.executable, "-c", code], cluster))
     protocol(cluster, cluster.directory / "keys" / "client.key")

@@ -119,10 +119,12 @@ class Manual(ProcessTest):
         self.assertEqual(cluster.cairn("keys", "init").code, 0)
         text = cluster.config.read_text("utf-8")
         man = (ROOT / "data" / "cairn-cluster.5").read_text("utf-8")
-        for table in ("[cluster]", "[[node]]", "[[client]]"):
+        for table, name in (("[cluster]", "reference/configuration.md"),
+                            ("[[node]]", "reference/configuration.md"),
+                            ("[[client]]", "operate/security.md")):
             cluster.config.write_text(text.replace(f"{table}\n", f"{table}\nzzzzzz = 1\n"), "utf-8")
             known = re.search("known here: (.*)", cluster.cairn("status").err)[1]
-            rows = section(page("reference/configuration.md"), f"`{table}`")
+            rows = section(page(name), f"`{table}`")
             self.assertCountEqual(re.findall(r"(?m)^\| `(\w+)`", rows), re.findall(r"\w+", known))
             entries = man.split(f".SS {table}\n")[1].split("\n.S")[0]
             self.assertCountEqual(

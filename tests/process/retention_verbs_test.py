@@ -111,7 +111,7 @@ class RetentionVerbs(ProcessTest):
         for words, said in commands:
             self.assertIn(said, self.cairn(*words.split(), cwd=cluster.directory).text)
         rows = re.findall(r"(?m)^\| (`.*?) \|",
-                          section(page("reference/pruning.md"),
+                          section(page("reference/metrics.md"),
                                   "Fields of the status"))
         fields = set(re.findall(r"\w+", " ".join(rows)))
         self.assertEqual(fields - set(report_of(cluster, 1)), {"installs"})

@@ -1,5 +1,5 @@
 #pragma once
-// `cairn export`: prints one revision's keys and leases as JSON lines (docs/reference/backups.md).
+// `cairn export`: prints one revision's keys and leases as JSON lines (docs/operate/import.md).
 
 #include "cli/common/command.h"
 #include "cli/common/invocation.h"

@@ -4,7 +4,7 @@
 //
 // The receive queues are unlimited (socket_set.cc explains why). Nodes limit themselves (credit.h),
 // and connection_tracker.h and multipart.h bound what an unauthenticated connection can consume.
-// See also docs/reference/credentials.md.
+// See also docs/internals/links.md.
 
 #include <chrono>
 #include <cstdint>

@@ -1,5 +1,5 @@
 #pragma once
-// Builds the JSON that trace events carry for a replay. docs/reference/http.md lists the fields.
+// Builds the JSON that trace events carry for a replay. docs/internals/page.md lists the fields.
 //
 // Only a request's event contains a key or a value, and the web page shows each such event as a
 // step. Replies and blocks refer to requests by ID. So a saved recording holds no hidden data.

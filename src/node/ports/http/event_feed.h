@@ -1,7 +1,7 @@
 #pragma once
 // EventFeed streams the node's state to the viewers of the web page, as server-sent events. It
 // builds one event every 250 ms for all viewers, so the node's load does not depend on their
-// number. Without viewers it makes no calls. Each event is a line of JSON (docs/reference/http.md).
+// number. Without viewers it makes no calls. Each event is a line of JSON (docs/internals/page.md).
 //
 // The feed never waits for a viewer: a slow one loses its stream, and its browser reconnects.
 

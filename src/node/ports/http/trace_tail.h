@@ -1,6 +1,6 @@
 #pragma once
 // TraceTail polls the node's trace for the EventFeed, and keeps the newest events as JSON
-// (docs/reference/http.md). It has its own task, because a node that is about to crash answers only
+// (docs/internals/page.md). It has its own task, because a node that is about to crash answers only
 // trace calls.
 
 #include <cstddef>
