@@ -109,8 +109,9 @@ cairn_messages(etcd_proto proto/etcd)
 cairn_messages(crashtest_proto proto/crashtest)
 
 # The libraries, from the bottom up. scripts/tidy.py checks the order of the folders within them.
-cairn_library(base FOLDERS src/base src/api src/core/chain
+cairn_library(base FOLDERS src/base src/api src/core/chain EXCEPT src/base/password
               USES nlohmann_json::nlohmann_json PkgConfig::SODIUM OpenSSL::Crypto Threads::Threads)
+cairn_library(password FOLDERS src/base/password USES cairn_base PkgConfig::XCRYPT COLD)
 cairn_library(core FOLDERS src/core src/formats EXCEPT src/core/chain src/core/engine
               USES cairn_base PkgConfig::XXHASH)
 cairn_library(engine FOLDERS src/core/engine USES cairn_core)
@@ -124,7 +125,7 @@ cairn_library(net FOLDERS src/net/http src/net/grpc src/net/peers
 # Boost compiles slowly, so a change of another source must not compile it again.
 set_source_files_properties(src/net/http/loop.cc src/net/http/http1.cc PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-cairn_library(ports FOLDERS src/node/ports src/net/zmtp USES cairn_net cairn_etcd_proto)
+cairn_library(ports FOLDERS src/node/ports src/net/zmtp USES cairn_net cairn_etcd_proto cairn_password)
 # The page is part of the program.
 file(GLOB page_files CONFIGURE_DEPENDS src/node/ports/http/page/* src/verifiers/verify.mjs)
 add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/recording.template
@@ -152,7 +153,7 @@ cairn_library(node FOLDERS src/node EXCEPT src/node/ports src/node/start
 cairn_library(server FOLDERS src/node/start src/health src/cli/terminal src/cli/render src/cli/server
               USES cairn_node cairn_client PkgConfig::EDIT COLD)
 cairn_library(offline FOLDERS src/offline
-              USES cairn_storage cairn_client spdlog::spdlog fmt::fmt COLD)
+              USES cairn_storage cairn_client cairn_password spdlog::spdlog fmt::fmt COLD)
 cairn_library(dev FOLDERS src/dev USES cairn_server cairn_offline COLD)
 cairn_library(crashtest FOLDERS src/crashtest src/process USES cairn_dev COLD)
 cairn_library(cli FOLDERS src/cli

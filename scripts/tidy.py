@@ -42,9 +42,9 @@ LAYERS = (
      "storage": ("migration", "directory", "salvage history state", "ledger", "checkpoints", "files")},
     {"src/config": (".",)},
     {"src/formats": ("backup", "bolt")},
-    {"src/core": ("engine", "replica", "checkpoint", "paxos chain kv")},
+    {"src/core": ("engine", "replica", "access checkpoint", "paxos chain kv")},
     {"src/api": ("ops json", ".")},
-    {"src/base": ("keys", "text system", "common")},
+    {"src/base": ("keys password", "text system", "common")},
 )
 # Folder -> its layer, its top folder, and its rank within that folder.
 RANKS = {f"{top}/{name}".removesuffix("/."): (layer, top, rank)
@@ -72,8 +72,10 @@ PACKAGES = (
     ("ZeroMQ", re.compile(r"zmq(\.|_addon)"), ("src/net", "src/client"), None),
     ("Protobuf", re.compile(r"google/protobuf/|.*\.pb\.h$"),
      ("src/net", "src/node/ports/etcd", "src/node/faults", "src/crashtest"), None),
-    ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/base/common/printable.cc", "src/core/chain",
+    ("libsodium", re.compile(r"sodium\.h"), ("src/base/keys", "src/base/password", "src/base/common/printable.cc",
+                                            "src/core/chain",
                                             "src/net/wire/curve.cc"), None),
+    ("libxcrypt", re.compile(r"crypt\.h"), ("src/base/password",), 1),
     ("OpenSSL", re.compile(r"openssl/"), ("src/core/chain/sha256.cc", "src/base/keys/authority.cc",
                                           "src/net/http/tls.cc", "src/net/http/tls_impl.h",
                                           "src/net/http/tls_checks.cc", "src/net/http/tls_session.cc",

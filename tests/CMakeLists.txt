@@ -55,6 +55,7 @@ cairn_test(unit/api cairn_base)
 cairn_test(unit/core/paxos cairn_core)
 cairn_test(unit/core/chain cairn_base)
 cairn_test(unit/core/kv cairn_core)
+cairn_test(unit/core/access cairn_core)
 cairn_test(unit/core/checkpoint cairn_core)
 cairn_test(unit/core/replica cairn_core)
 cairn_test(unit/core/engine cairn_engine)
@@ -147,7 +148,7 @@ function(cairn_suite name)
 endfunction()
 
 get_property(single_folders GLOBAL PROPERTY test_folders)
-cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup kv bolt checkpoint
+cairn_suite(core FOLDERS common api ops text json system keys paxos chain backup kv bolt access checkpoint
             replica engine config USES cairn_engine cairn_config)
 cairn_suite(net FOLDERS codec net ports client load USES cairn_ports cairn_load)
 # Without start, whose tests fork: a child lacks the threads that RocksDB started in earlier tests.

@@ -17,6 +17,7 @@ pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
+pkg_check_modules(XCRYPT REQUIRED IMPORTED_TARGET libxcrypt)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 if(Protobuf_VERSION VERSION_GREATER_EQUAL 4)  # It needs Abseil, which CMake's module leaves out.
   pkg_check_modules(PROTOBUF_ABSEIL REQUIRED IMPORTED_TARGET protobuf)

@@ -14,7 +14,7 @@ source "$cairn_root/scripts/lib/toolchain_lib.sh"
 build_packages=(g++ cmake ninja-build ccache pkg-config python3 librocksdb-dev libzmq3-dev
   cppzmq-dev libsodium-dev libprotobuf-dev protobuf-compiler libssl-dev libgtest-dev libcli11-dev
   libtomlplusplus-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libedit-dev libmimalloc-dev
-  libnghttp2-dev libxxhash-dev libboost-dev)
+  libnghttp2-dev libxxhash-dev libcrypt-dev libboost-dev)
 # Also needed to make its Debian packages.
 packaging_packages=(dpkg-dev file git)
 # Debian 12 has promtool only in the package of the Prometheus server.

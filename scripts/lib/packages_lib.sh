@@ -27,7 +27,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja
   [protobuf-compiler]=protoc [libssl-dev]=openssl/evp.h [libgtest-dev]=gtest/gtest.h
   [libcli11-dev]=CLI/CLI.hpp [libtomlplusplus-dev]=toml++/toml.h [libspdlog-dev]=spdlog/spdlog.h
   [libfmt-dev]=fmt/format.h [nlohmann-json3-dev]=nlohmann/json.hpp [libedit-dev]=histedit.h
-  [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h
+  [libnghttp2-dev]=nghttp2/nghttp2.h [libxxhash-dev]=xxhash.h [libcrypt-dev]=crypt.h
   [libboost-dev]=boost/beast.hpp
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-22]=clang-tidy-22 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy

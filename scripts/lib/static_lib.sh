@@ -11,7 +11,7 @@ static_directory=${cairn_root:?}/build/static
 declare -A debian_architecture=([x86_64]=amd64 [aarch64]=arm64)
 archive_packages=(libbsd-dev libbz2-dev libc6-dev libedit-dev liblz4-dev libmd-dev libncurses-dev
   libnghttp2-dev libprotobuf-dev librocksdb-dev libsnappy-dev libsodium-dev libssl-dev
-  libxxhash-dev libzstd-dev zlib1g-dev)
+  libcrypt-dev libxxhash-dev libzstd-dev zlib1g-dev)
 # Debian has no archive of mimalloc, and its archive of libzmq needs Kerberos, which has none.
 # glibc's source is only passed on.
 source_packages=(glibc mimalloc zeromq3)

@@ -10,6 +10,10 @@ std::string DescribeOutcome(Code code, std::optional<Op> op) {
            " leases, and one client's key half of them; revoke leases, or attach several keys to "
            "one lease";
   }
+  if (op == Op::kAuth && (code == Code::kNotFound || code == Code::kConditionFailed)) {
+    return "the change does not fit the users and roles, so nothing was changed; see `cairn user "
+           "list`";
+  }
   switch (code) {
     case Code::kNotFound:
       return "there is no such key";

@@ -161,9 +161,18 @@ struct TraceCall {
   bool wants_state = false;
 };
 
-using CallBody =
-    std::variant<Hello, Write, Read, StaleRead, RangeCall, LeaseCall, StatusCall, ChainCall,
-                 FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall, BackupCall, ManageCall>;
+/// Reads users and roles linearizably: one user with its roles, one role, or else all. The reply is
+/// an Answer whose value is api::EncodeUsers (api/user_format.h).
+struct UsersCall {
+  std::optional<std::string> user = {};
+  std::optional<std::string> role = {};
+  /// Keeps the hashes of passwords and tokens. Only the node's own ports can set this.
+  bool with_secrets = false;
+};
+
+using CallBody = std::variant<Hello, Write, Read, StaleRead, RangeCall, LeaseCall, StatusCall,
+                              ChainCall, FaultCall, TraceCall, ReloadCall, HeadCall, ReceiptCall,
+                              BackupCall, ManageCall, UsersCall>;
 struct ClientCall {
   std::uint64_t id = 0;
   CallBody body;

@@ -47,6 +47,7 @@ struct ManageCall {
   MemberAddress address = {};
   bool learner = false;   ///< kAdd: the node gets no vote.
   bool if_ready = false;  ///< kPromote: refuse the call unless the node has caught up.
+  bool reserves = false;  ///< kAdd: the entry may lack a key (Members::IsReserved).
 
   [[nodiscard]] bool changes_members() const { return kind >= Kind::kAdd; }
 

@@ -6,19 +6,21 @@
 #include "api/compaction.h"
 #include "api/lease.h"
 #include "api/transaction_format.h"
+#include "api/user_format.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
 
 namespace cairn::api {
 namespace {
 
-constexpr std::array<OperationInfo, 17> kOperations = {{
+constexpr std::array<OperationInfo, 18> kOperations = {{
     {Op::kPut, "put", true, true, true, 0, std::nullopt},
     {Op::kDel, "del", true, true, false, 0, std::nullopt},
     {Op::kTxn, "txn", true, false, true, 0, std::nullopt},
     {Op::kLease, "lease", true, false, true, 0, std::nullopt},
     {Op::kRevoke, "revoke", true, false, true, 0, std::nullopt},
     {Op::kCompact, "compact", true, false, true, 0, std::nullopt},
+    {Op::kAuth, "auth", true, false, true, 0, std::nullopt},
     {Op::kGenesis, "genesis", false, false, true, 0, 0},
     {Op::kForm, "form", false, false, true, 1, 1},
     {Op::kReadmit, "readmit", false, false, true, 2, std::nullopt},
@@ -76,6 +78,9 @@ Status CheckKey(std::string_view key) {
 Status CheckBody(Op op, std::string_view value) {
   if (IsTransaction(op)) {
     return DecodeTransaction(value, OmitValue).status();
+  }
+  if (op == Op::kAuth) {
+    return DecodeUserEdits(value).status();
   }
   if (op == Op::kLease && !DecodeGrant(value)) {
     return Status::Usage("a lease lives for 1 second to 365 days, and has an id above 0");

@@ -15,38 +15,17 @@ std::string QuoteKey(std::string_view key) {
   return "\"" + Printable(key, kMaxShownBytes) + (key.size() > kMaxShownBytes ? "…\"" : "\"");
 }
 
-bool AnyCovers(const std::vector<std::string>& prefixes, const std::string& from,
-               const std::string& to) {
-  return std::ranges::any_of(prefixes, [&](const std::string& prefix) {
-    const std::string end = EndOfPrefix(prefix);
-    return from.starts_with(prefix) && (end.empty() || (!to.empty() && to <= end));
-  });
-}
-
 bool MayOnlyAppend(const Caller& caller, const std::string& key) {
-  return AnyCovers(caller.append_prefixes, key, KeyAfter(key)) &&
-         !MayChange(caller, key, KeyAfter(key));
-}
-
-std::string DescribeRights(const Caller& caller) {
-  std::string text = "the key \"" + caller.name + "\" is a " + std::string(NameOf(caller.role));
-  if (caller.role == Role::kAdmin) {
-    text.replace(text.size() - 7, 1, "an");
-  }
-  const auto add = [&text](const std::string& lead, const std::vector<std::string>& prefixes) {
-    for (std::size_t i = 0; i < prefixes.size(); ++i) {
-      text += (i == 0 ? lead + " the keys that begin with " : " or ") + QuoteKey(prefixes[i]);
-    }
-  };
-  add(" of", caller.prefixes);
-  add(", and may only read", caller.read_prefixes);
-  add(", and may only read and create", caller.append_prefixes);
-  return text;
+  return caller.rights->appendable.Find(key) != nullptr &&
+         caller.rights->writable.Find(key) == nullptr;
 }
 
 Status Deny(const Caller& caller, const std::string& action) {
-  return Status::Denied(action + " is not allowed: " + DescribeRights(caller) +
-                        "; its [[client]] table in the nodes' cluster file says so");
+  return Status::Denied(action + " is not allowed: " +
+                        (caller.users_revision == 0
+                             ? caller.rights->description
+                             : "the roles of the user " + QuoteKey(caller.name) +
+                                   " lack this right; an admin can run `cairn user grant`"));
 }
 
 Status CheckKeys(const Caller& caller, const std::string& action, const std::string& from,
@@ -61,16 +40,21 @@ Status CheckSpan(const Caller& caller, const KeySpan& span) {
 }
 
 /// Checks read access for all comparisons and both branches: a branch not taken leaks data, too.
-Status CheckReads(const Caller& caller, const Transaction& transaction) {
+/// A put or delete needs it if it returns the previous entries, or with `includes_writes`.
+Status CheckReads(const Caller& caller, const Transaction& transaction, bool includes_writes) {
   for (const Compare& compare : transaction.compares) {
     CAIRN_RETURN_IF_ERROR(CheckSpan(caller, compare.keys));
   }
   for (const std::vector<TxnOperation>* branch : {&transaction.then, &transaction.otherwise}) {
     for (const TxnOperation& operation : *branch) {
       Status status = std::visit(
-          [&caller](const auto& item) {
+          [&](const auto& item) {
             if constexpr (std::is_same_v<decltype(item), const Transaction&>) {
-              return CheckReads(caller, item);
+              return CheckReads(caller, item, includes_writes);
+            } else if constexpr (std::is_same_v<decltype(item), const TxnGet&>) {
+              return CheckSpan(caller, item.keys);
+            } else if (!item.previous && !includes_writes) {
+              return Status::Ok();
             } else if constexpr (requires { item.keys; }) {
               return CheckSpan(caller, item.keys);
             } else {
@@ -96,7 +80,7 @@ bool ImpliesAbsence(const Compare& compare, bool holds) {
 }
 
 Status CheckChange(const Caller& caller, const std::string& action, const KeySpan& keys) {
-  return MayChange(caller, keys.from, keys.to.value_or(KeyAfter(keys.from)))
+  return caller.rights->writable.Covers(keys.from, keys.to.value_or(KeyAfter(keys.from)))
              ? Status::Ok()
              : Deny(caller, action + " " + QuoteKey(keys.from) + (keys.to ? " and on" : ""));
 }
@@ -152,13 +136,24 @@ class PermissionChecker {
       return CheckEncoded(call.transaction);
     }
     if (call.lease != 0 && (call.view == View::kPresent || call.view == View::kAt)) {
-      return Status::Ok();  // The node reads only within the caller's prefixes.
+      return Status::Ok();  // The node reads only within the caller's ranges.
     }
     return CheckKeys(caller_, "reading", call.from,
                      call.view == View::kVersions ? KeyAfter(call.from) : call.to);
   }
   Status operator()(const ChainCall& /*call*/) const { return Status::Ok(); }
-  Status operator()(const BackupCall& /*call*/) const { return RequireAllKeys("a backup"); }
+  Status operator()(const BackupCall& /*call*/) const {
+    return Require(rights_.may_back_up, "a backup");
+  }
+  Status operator()(const UsersCall& call) const {
+    if (call.with_secrets) {
+      return Require(rights_.may_back_up, "a backup");
+    }
+    return Require(
+        caller_.is_admin() || (call.user ? call.user == caller_.name
+                                         : call.role && rights_.roles.contains(*call.role)),
+        "reading other users and roles");
+  }
   /// A head alone reveals only the number of blocks.
   Status operator()(const HeadCall& call) const {
     if (call.entries && !call.recover) {
@@ -181,12 +176,15 @@ class PermissionChecker {
   Status operator()(const Write& call) const {
     const Request& request = call.request;
     const std::string name = NameOf(request.op);
+    if (request.op == Op::kAuth) {
+      return RequireAdmin("changing users and roles");
+    }
     CAIRN_RETURN_IF_ERROR(RequireWriter(name));
     if (IsTransaction(request.op)) {
       return CheckEncoded(request.value);
     }
     if (request.op == Op::kCompact) {
-      return RequireAllKeys(name);
+      return Require(rights_.writable.CoversAll(), name);
     }
     const OperationInfo* info = FindOperation(request.op);
     return info != nullptr && info->has_key ? CheckChange(caller_, name, {request.key})
@@ -196,61 +194,38 @@ class PermissionChecker {
  private:
   [[nodiscard]] Status CheckEncoded(std::string_view bytes) const {
     const Result<Transaction> transaction = DecodeTransaction(bytes, OmitValue);
-    if (!transaction.ok() || !caller_.is_limited()) {
+    if (!transaction.ok() || (caller_.reads_all() && rights_.writable.CoversAll())) {
       return transaction.status();
     }
-    CAIRN_RETURN_IF_ERROR(CheckReads(caller_, transaction.value()));
+    CAIRN_RETURN_IF_ERROR(CheckReads(caller_, transaction.value(), false));
     return CheckWrites(caller_, transaction.value());
   }
   [[nodiscard]] Status CheckKey(const std::string& action, const std::string& key) const {
     return CheckKeys(caller_, action, key, KeyAfter(key));
   }
-  [[nodiscard]] Status RequireAllKeys(const std::string& action) const {
-    return caller_.is_limited() ? Deny(caller_, action) : Status::Ok();
+  [[nodiscard]] Status Require(bool is_allowed, const std::string& action) const {
+    return is_allowed ? Status::Ok() : Deny(caller_, action);
   }
   [[nodiscard]] Status RequireAdmin(const std::string& action) const {
-    return caller_.role == Role::kAdmin ? Status::Ok() : Deny(caller_, action);
+    return Require(caller_.is_admin(), action);
   }
   [[nodiscard]] Status RequireWriter(const std::string& action) const {
-    return caller_.role == Role::kReader ? Deny(caller_, action) : Status::Ok();
+    return Require(rights_.role != Role::kReader, action);
   }
 
   const Caller& caller_;
+  const Rights& rights_ = *caller_.rights;
 };
 
 }  // namespace
 
-std::string_view NameOf(Role role) {
-  switch (role) {
-    case Role::kReader:
-      return "reader";
-    case Role::kWriter:
-      return "writer";
-    case Role::kAdmin:
-      return "admin";
-  }
-  return "";
-}
-
-std::vector<std::string> Caller::ReadablePrefixes() const {
-  std::vector<std::string> all = prefixes;
-  all.insert(all.end(), read_prefixes.begin(), read_prefixes.end());
-  all.insert(all.end(), append_prefixes.begin(), append_prefixes.end());
-  std::ranges::sort(all);
-  return all;
-}
-
 bool MayRead(const Caller& caller, const std::string& from, const std::string& to) {
-  return MayChange(caller, from, to) || AnyCovers(caller.read_prefixes, from, to) ||
-         AnyCovers(caller.append_prefixes, from, to);
-}
-
-bool MayChange(const Caller& caller, const std::string& from, const std::string& to) {
-  return !caller.is_limited() || AnyCovers(caller.prefixes, from, to);
+  return caller.rights->readable.Covers(from, to);
 }
 
 bool AddAppendConditions(const Caller& caller, Request* request) {
-  if (caller.append_prefixes.empty() || (request->op != Op::kPut && !IsTransaction(request->op))) {
+  if (caller.rights->appendable.empty() ||
+      (request->op != Op::kPut && !IsTransaction(request->op))) {
     return false;
   }
   Result<Transaction> original = IsTransaction(request->op)
@@ -293,12 +268,15 @@ bool RefersToLease(const Request& request) {
 
 bool MaySee(const Caller& caller, const Request& request) {
   const OperationInfo* info = FindOperation(request.op);
-  if (!caller.is_limited() || (info != nullptr && !info->is_client_op)) {
+  if (request.op == Op::kAuth) {
+    return caller.is_admin();
+  }
+  if (caller.reads_all() || (info != nullptr && !info->is_client_op)) {
     return true;
   }
   if (IsTransaction(request.op)) {
     const Result<Transaction> transaction = DecodeTransaction(request.value, OmitValue);
-    return transaction.ok() && CheckReads(caller, transaction.value()).ok();
+    return transaction.ok() && CheckReads(caller, transaction.value(), true).ok();
   }
   return info != nullptr && info->has_key ? MayRead(caller, request.key, KeyAfter(request.key))
                                           : request.author == caller.author;

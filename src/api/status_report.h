@@ -160,6 +160,7 @@ enum class NoteCode : std::uint8_t {
   kStatesDiffer = 17,      ///< The comparison of states has found a difference that still lasts.
   kLostFiles =
       18,  ///< Files of the data directory have lost their names, so the node does not vote.
+  kUserClash = 20,  ///< A user has the name, key or token of a file client, and is ignored.
 };
 
 /// The value is the text of the note, except for the three codes about pruned values, where it lists files.

@@ -181,7 +181,7 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverOptions* command, int* exi
                    "Discard all blocks above this slot, if one of them is lost on every node")
       ->check(CLI::Range(cairn::Slot{1}, std::numeric_limits<cairn::Slot>::max()))
       ->type_name("SLOT");
-  cairn::cli::AddBumpRevision(recover, &command->bump);
+  cairn::cli::AddRebuildOptions(recover, &command->bump, &command->accepts_old_users);
   recover->add_flag("--json", command->json, "Print JSON");
   recover->callback([=] {
     *exit_code = Said(cairn::offline::RunRecover(*command, std::cin, std::cout, std::cerr));

@@ -79,6 +79,8 @@ class Client {
   OperationResult GetEntry(const std::string& key, NodeId node);
   /// Asks how long a lease still lives, and may keep it alive. The value is as api/lease.h says.
   OperationResult AskLease(const api::LeaseCall& lease);
+  /// The result's value is api::EncodeUsers (api/user_format.h).
+  OperationResult ReadUsers(const api::UsersCall& call) { return Call("list of users", call); }
   /// Has the leader bring about a state of the cluster. The result's value says what holds now.
   OperationResult Manage(const api::ManageCall& call);
   [[nodiscard]] const Environment& environment() const { return loop().environment(); }

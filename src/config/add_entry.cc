@@ -111,7 +111,7 @@ Result<std::string> WriteCredential(const std::string& cluster_file, const std::
   ClusterEditor editor;
   CAIRN_RETURN_IF_ERROR(file.ok() ? editor.Open(file->path) : file.status());
   const Result<std::string> change =
-      keys::IsNodeName(name)
+      IsNodeName(name)
           ? PlanNodeKey(file.value(), name, setting, value, &editor)
           : PlanClientCredential(file.value(), name, role, prefix_lines, setting, value, &editor);
   const Status status = change.ok() ? editor.Save() : change.status();
@@ -131,7 +131,8 @@ std::string NodeKeyPath(const Cluster& file, NodeId id) {
          ("node" + std::to_string(id) + ".key");
 }
 
-Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::string& host) {
+Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const WantedEntry& wanted) {
+  const std::string& host = wanted.host;
   if (!IsValidHost(host) || host.starts_with('-') || !SuggestBareHost(host).empty()) {
     return Status::Usage(text::Quote(host) +
                          " is not a host; write the name or IP address by which the other nodes "
@@ -150,7 +151,16 @@ Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::st
   if (listed == nullptr) {
     node.tls = {};
     node.http_urls = {};
+    node.name = {};
+    if (const MemberAddress* const reserved = wanted.reserved) {
+      node.client_port = reserved->client_port;
+      node.peer_port = reserved->peer_port;
+    }
     AvoidPortsInUse(file, &node);
+  }
+  if (!wanted.name.empty()) {
+    CAIRN_RETURN_IF_ERROR(CheckMemberName(wanted.name, id));
+    node.name = wanted.name;
   }
   for (const NodeAddress& other : file.nodes) {
     if (other.id != id && IsLoopback(other.host) != IsLoopback(host) && !file.insecure) {
@@ -158,6 +168,11 @@ Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id, const std::st
                            " and a node at " + host +
                            " can't reach each other, because only one is a loopback address");
     }
+  }
+  if (wanted.key) {
+    node.key = wanted.key;
+    return file.has_keys() ? Result<PlannedEntry>({std::move(node), false})
+                           : Status::Usage("the cluster has no keys; leave --public-key out");
   }
   return file.has_keys() ? LoadOrCreateNodeKey(file, std::move(node))
                          : PlannedEntry{std::move(node), false};
@@ -175,6 +190,9 @@ Status WriteNodeEntry(const std::string& cluster_file, const NodeAddress& node,
     editor.Append(FormatNode(node, file.value()));
   } else {
     CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "host", node.host));
+    if (!node.name.empty()) {
+      CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "name", node.name));
+    }
     if (node.key) {
       CAIRN_RETURN_IF_ERROR(editor.SetInNode(node.id, "key", node.key->ToBase64()));
     }

@@ -2,6 +2,7 @@
 // Adds or updates the entry of a client or a node in the cluster file. The Write functions lock the
 // file, and leave it unchanged on failure.
 
+#include <optional>
 #include <string>
 
 #include "base/common/status.h"
@@ -26,11 +27,18 @@ struct PlannedEntry {
   NodeAddress node;
   bool has_new_key = false;  ///< The file at NodeKeyPath was created for this entry.
 };
-/// Returns the entry for node `id` at `host`, without changing the cluster file. A listed node
+/// What the operator or a reserved member says about a node.
+struct WantedEntry {
+  std::string host;
+  std::string name = {};
+  std::optional<keys::PublicKey> key = {};  ///< If set, no key file is read or created.
+  const MemberAddress* reserved = nullptr;  ///< If set, a new node gets these ports.
+};
+/// Returns the entry for node `id`, without changing the cluster file. A listed node
 /// keeps its ports. A new node gets the first node's ports, or the next free ports on that host. If
 /// the cluster has keys, loads the key from NodeKeyPath and creates that file if it is missing.
 [[nodiscard]] Result<PlannedEntry> PlanNodeEntry(const Cluster& file, NodeId id,
-                                                 const std::string& host);
+                                                 const WantedEntry& wanted);
 /// Returns the path of keys/nodeID.key beside the cluster file.
 [[nodiscard]] std::string NodeKeyPath(const Cluster& file, NodeId id);
 /// Adds or updates the node's table, and sets the cluster key.

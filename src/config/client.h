@@ -4,20 +4,20 @@
 #include <array>
 #include <utility>
 
-#include "api/permission.h"
+#include "api/caller.h"
 #include "base/keys/key.h"
 
 namespace cairn::config {
 
 struct Client {
   keys::PublicKey key;
-  api::Caller caller;
+  api::FileClient caller;
 };
 
-/// Maps the TOML name of each prefix list to its field in api::Caller.
+/// Maps the TOML name of each prefix list to its field in api::FileClient.
 inline constexpr std::array kPrefixLists = {
-    std::pair("prefixes", &api::Caller::prefixes),
-    std::pair("read_prefixes", &api::Caller::read_prefixes),
-    std::pair("append_prefixes", &api::Caller::append_prefixes)};
+    std::pair("prefixes", &api::FileClient::prefixes),
+    std::pair("read_prefixes", &api::FileClient::read_prefixes),
+    std::pair("append_prefixes", &api::FileClient::append_prefixes)};
 
 }  // namespace cairn::config

@@ -1,14 +1,16 @@
 #include "config/clients.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
+#include "api/range.h"
 #include "base/common/limits.h"
 #include "base/common/return_if_error.h"
 #include "base/keys/key_file.h"
 #include "base/text/lines.h"
 #include "base/text/text.h"
-#include "core/chain/sha256.h"
+#include "core/chain/placeholder_key.h"
 
 namespace cairn::config {
 namespace {
@@ -31,7 +33,7 @@ Result<api::Role> ReadRole(const toml::table& table, const TableReader& reader) 
 }
 
 Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const std::string& name,
-                                              const api::Caller& caller,
+                                              const api::FileClient& caller,
                                               const TableReader& reader) {
   std::vector<std::string> prefixes;
   const toml::node* node = table.get(name);
@@ -64,8 +66,8 @@ Result<std::vector<std::string>> ReadPrefixes(const toml::table& table, const st
   }
   // Rights add up, so such a prefix would only seem to protect its keys.
   for (const std::string& prefix : prefixes) {
-    if (caller.role == api::Role::kWriter && !caller.prefixes.empty() &&
-        api::MayChange(caller, prefix, api::EndOfPrefix(prefix))) {
+    if (!caller.prefixes.empty() &&
+        api::RightsOf(caller).writable.Covers(prefix, api::EndOfPrefix(prefix))) {
       return reader.ErrorAt(*node,
                             Quoted(prefix) +
                                 " lies within `prefixes`, so the client could still overwrite "
@@ -90,15 +92,42 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
                     "token, and prints this line");
 }
 
+Result<std::vector<Hash>> ReadPins(const toml::table& table, const TableReader& reader) {
+  std::vector<Hash> pins;
+  const toml::node* node = table.get("certificate_sha256");
+  if (node == nullptr) {
+    return pins;
+  }
+  const toml::array* list = node->as_array();
+  for (std::size_t i = 0; list != nullptr && i < std::min(list->size(), api::kMaxGrants); ++i) {
+    if (const std::optional<Hash> pin =
+            ParseHash((*list)[i].value_exact<std::string>().value_or(""))) {
+      pins.push_back(*pin);
+    }
+  }
+  // Reject an empty list: it would accept every certificate, which is never what its author intends.
+  return !pins.empty() && pins.size() == list->size()
+             ? Result<std::vector<Hash>>(pins)
+             : reader.ErrorAt(
+                   *node,
+                   "certificate_sha256 must be a list of 1 to 64 hashes of public keys, "
+                   "each with 64 hexadecimal digits; write certificate_sha256 = [\"…\"]");
+}
+
 Result<Client> ReadClient(const toml::table& table, const TableReader& reader, bool has_authority) {
-  CAIRN_RETURN_IF_ERROR(reader.CheckKeys(
-      table, kTable,
-      {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes", "token_sha256"}));
+  CAIRN_RETURN_IF_ERROR(
+      reader.CheckKeys(table, kTable,
+                       {"name", "key", "role", "prefixes", "read_prefixes", "append_prefixes",
+                        "token_sha256", "certificate_sha256"}));
   const Result<std::string> name =
       reader.Require<std::string>(table, kTable, "name", "\"a name for this client\"");
   CAIRN_RETURN_IF_ERROR(name.status());
-  if (const Status status = keys::CheckName(name.value()); !status.ok()) {
-    return reader.ErrorAt(*table.get("name"), status.message());
+  if (const Status status = api::CheckClientName(name.value());
+      !status.ok() || name.value() == api::kAnyCertificate) {
+    return reader.ErrorAt(
+        *table.get("name"),
+        status.ok() ? "only a user can have this name: run `cairn user add " + name.value() + "`"
+                    : status.message());
   }
   const Result<std::optional<keys::PublicKey>> key = reader.ReadKey(table, kTable);
   CAIRN_RETURN_IF_ERROR(key.status());
@@ -113,20 +142,22 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader, b
   const Result<Hash> token = ReadToken(table, reader);
   CAIRN_RETURN_IF_ERROR(token.status());
   const keys::PublicKey effective_key = key.value().value_or(PlaceholderKey(name.value()));
-  api::Caller caller{name.value(), role.value(), {}, keys::AuthorOf(effective_key), token.value()};
+  api::FileClient caller{
+      name.value(), role.value(), {}, keys::AuthorOf(effective_key), token.value()};
   for (const auto& [setting, list] : kPrefixLists) {
     Result<std::vector<std::string>> prefixes = ReadPrefixes(table, setting, caller, reader);
     CAIRN_RETURN_IF_ERROR(prefixes.status());
     caller.*list = std::move(prefixes).value();
   }
+  const Result<std::vector<Hash>> pins = ReadPins(table, reader);
+  CAIRN_RETURN_IF_ERROR(pins.status());
+  caller.certificates = pins.value();
   return Client{effective_key, std::move(caller)};
 }
 
 }  // namespace
 
-keys::PublicKey PlaceholderKey(const std::string& name) {
-  return {chain::Sha256("cairn client " + name).bytes};
-}
+keys::PublicKey PlaceholderKey(const std::string& name) { return {chain::PlaceholderKey(name)}; }
 
 Result<std::vector<Client>> ReadClients(const toml::table& root, const TableReader& reader,
                                         const std::vector<keys::PublicKey>& node_keys,

@@ -121,10 +121,10 @@ class FileReader : private TableReader {
 
   Status ReadCluster() {
     const toml::table& table = *root_.get("cluster")->as_table();
-    if (Status status =
-            CheckKeys(table, "[cluster]",
-                      {"name", "allow_faults", "insecure", "plain_links", "etcd_progress_seconds",
-                       "key", "http_cert", "http_key", "http_client_ca"});
+    if (Status status = CheckKeys(
+            table, "[cluster]",
+            {"name", "allow_faults", "insecure", "plain_links", "etcd_progress_seconds", "key",
+             "http_cert", "http_key", "http_client_ca", "require_client_certificate"});
         !status.ok()) {
       return status;
     }
@@ -165,6 +165,16 @@ class FileReader : private TableReader {
     }
     if (Status status = ReadFlag(table, "plain_links", &cluster_.plain_links); !status.ok()) {
       return status;
+    }
+    if (Status status =
+            ReadFlag(table, "require_client_certificate", &cluster_.require_client_certificate);
+        !status.ok()) {
+      return status;
+    }
+    if (cluster_.require_client_certificate && tls_.client_ca.empty() && !lenient_) {
+      return ErrorAt(*table.get("require_client_certificate"),
+                     "require_client_certificate needs the authority of these certificates; write "
+                     "http_client_ca, or run `cairn keys certs`");
     }
     if (Status status = ReadProgress(table); !status.ok()) {
       return status;
@@ -209,7 +219,7 @@ class FileReader : private TableReader {
   Status ReadNode(const toml::table& table) {
     const std::vector<std::string> known = {"id",        "host",      "client_port", "peer_port",
                                             "http_port", "etcd_port", "key",         "http_cert",
-                                            "http_key",  "http_urls"};
+                                            "http_key",  "http_urls", "name"};
     if (Status status = CheckKeys(table, "a [[node]]", known); !status.ok()) {
       return status;
     }
@@ -253,9 +263,28 @@ class FileReader : private TableReader {
       return urls.status();
     }
     node.http_urls = std::move(urls).value();
+    if (Status status = ReadNodeName(table, &node); !status.ok()) {
+      return status;
+    }
     lines_[node.id] = table.source().begin.line;
     cluster_.nodes.push_back(std::move(node));
     return Status::Ok();
+  }
+
+  Status ReadNodeName(const toml::table& table, NodeAddress* node) const {
+    if (!table.contains("name")) {
+      return Status::Ok();
+    }
+    const Result<std::string> name = Require<std::string>(table, "a [[node]]", "name", "\"db1\"");
+    if (!name.ok()) {
+      return name.status();
+    }
+    node->name = name.value();
+    const Status valid = std::ranges::count(cluster_.nodes, node->name, &NodeAddress::name) > 0 &&
+                                 !node->name.empty()
+                             ? Status::Usage("two nodes have this name; give each its own")
+                             : CheckMemberName(node->name, node->id);
+    return valid.ok() ? valid : ErrorAt(*table.get("name"), valid.message());
   }
 
   Status CheckHost(const toml::node& where, const std::string& host) const {

@@ -55,6 +55,7 @@ struct NodeAddress {
   std::optional<keys::PublicKey> key = std::nullopt;
   keys::TlsFiles tls = {};  ///< Absolute paths.
   std::vector<std::string> http_urls = {};
+  std::string name = {};  ///< See MemberAddress::name.
 };
 
 struct Cluster {
@@ -73,6 +74,7 @@ struct Cluster {
   std::string listen = {};
   /// How often a quiet watch of etcd's API with `progress_notify` is told its revision.
   std::optional<std::uint32_t> etcd_progress_seconds = std::nullopt;
+  bool require_client_certificate = false;
 
   [[nodiscard]] bool has_keys() const;
 

@@ -65,8 +65,14 @@ Status ClusterEditor::SetInClient(const std::string& name, const std::string& ke
   return Set(FindTableWith(root_, "client", "name", name), key, value);
 }
 
+Status ClusterEditor::SetListInClient(const std::string& name, const std::string& key,
+                                      const std::vector<std::string>& values) {
+  return Set(FindTableWith(root_, "client", "name", name), key, {}, TomlList(values));
+}
+
 Status ClusterEditor::Set(const toml::table* table, const std::string& key,
-                          const std::string& value) {
+                          const std::string& value, std::string text) {
+  text = text.empty() ? TomlString(value) : text;
   // A table that is written with dotted keys begins in the line of its first value.
   const auto has_header = [table] {
     return std::all_of(table->begin(), table->end(), [table](const auto& entry) {
@@ -80,7 +86,7 @@ Status ClusterEditor::Set(const toml::table* table, const std::string& key,
   }
   if (const toml::node* const old = table->get(key)) {
     if (old->value_exact<std::string>() != value) {
-      replaced_[old->source().begin.line] = {old->source(), TomlString(value)};
+      replaced_[old->source().begin.line] = {old->source(), text};
     }
     return Status::Ok();
   }
@@ -88,7 +94,7 @@ Status ClusterEditor::Set(const toml::table* table, const std::string& key,
   for (const auto& [name, other] : *table) {
     line = std::max<std::size_t>(line, other.source().end.line);
   }
-  inserted_[line] += TomlLine(key, value);
+  inserted_[line] += key + " = " + text + "\n";
   return Status::Ok();
 }
 

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/common/status.h"
 #include "base/common/types.h"
@@ -24,6 +25,9 @@ class ClusterEditor {
   Status SetInCluster(const std::string& key, const std::string& value);
   Status SetInNode(NodeId id, const std::string& key, const std::string& value);
   Status SetInClient(const std::string& name, const std::string& key, const std::string& value);
+  /// Sets the key to a list of these strings.
+  Status SetListInClient(const std::string& name, const std::string& key,
+                         const std::vector<std::string>& values);
   /// Adds whole tables at the end of the file.
   void Append(const std::string& tables) { appended_ += tables; }
 
@@ -34,7 +38,9 @@ class ClusterEditor {
   [[nodiscard]] Status Save() const;
 
  private:
-  Status Set(const toml::table* table, const std::string& key, const std::string& value);
+  /// `text` is the value in TOML. If empty, `value` is written as a string.
+  Status Set(const toml::table* table, const std::string& key, const std::string& value,
+             std::string text = {});
 
   std::string path_;
   std::string bytes_;

@@ -41,7 +41,7 @@ Status CheckCertificateOptions(const CertificateOptions& options) {
     if (const Status status = keys::CheckNewName(name); !status.ok()) {
       return Status::Usage(Quoted(name) + " can't be a client: " + status.message());
     }
-    if (name == "ca" || keys::IsNodeName(name)) {
+    if (name == "ca" || IsNodeName(name)) {
       return Status::Usage(Quoted(name) +
                            " can't be a client: the authority and the nodes get their "
                            "certificates without being named; leave it out, or use another name");
@@ -77,7 +77,20 @@ class CertificateIssuer {
     return result_;
   }
 
+  Result<keys::CertifiedKey> IssueForUser(const std::string& name) {
+    if (cluster_.nodes.front().tls.client_ca.empty()) {
+      return Status::Usage("the cluster has no authority; run `cairn keys certs` first");
+    }
+    CAIRN_RETURN_IF_ERROR(PlanAuthority());
+    return authority_->Issue({name, {}, NewValidity()});
+  }
+
  private:
+  [[nodiscard]] keys::Validity NewValidity() const {
+    return {now_ - kBackdatedSeconds,
+            std::min(now_ + options_.days * kSecondsPerDay - kBackdatedSeconds,
+                     authority_->validity().not_after)};
+  }
   [[nodiscard]] std::string PathOf(const std::string& file) const { return folder_ + "/" + file; }
   [[nodiscard]] bool RefersTo(const std::string& path, const std::string& file) const {
     return std::filesystem::path(path).lexically_normal() == PathOf(file);
@@ -154,10 +167,8 @@ class CertificateIssuer {
         return planned;
       }
     }
-    planned.expires_at = std::min(now_ + options_.days * kSecondsPerDay - kBackdatedSeconds,
-                                  authority_->validity().not_after);
-    const keys::Subject subject{
-        name, {hosts.begin(), hosts.end()}, {now_ - kBackdatedSeconds, planned.expires_at}};
+    const keys::Subject subject{name, {hosts.begin(), hosts.end()}, NewValidity()};
+    planned.expires_at = subject.validity.not_after;
     if (old) {
       const Result<std::string> text = ReadTextFile(planned.certificate);
       CAIRN_RETURN_IF_ERROR(text.status());
@@ -200,7 +211,7 @@ class CertificateIssuer {
     for (const Client& client : cluster_.clients) {
       const std::string& name = client.caller.name;
       if (without_table.erase(name) == 0) {
-        if (!keys::IsNodeName(name) && ReadIssued(name)) {
+        if (!IsNodeName(name) && keys::CheckName(name).ok() && ReadIssued(name)) {
           names.insert(name);
         }
       } else if (Status same = CheckSameRights(cluster_, client.caller, options_.role,
@@ -209,17 +220,41 @@ class CertificateIssuer {
         return same;
       }
     }
-    for (const std::string& name : without_table) {
-      editor_.Append("\n[[client]]\n" + TomlLine("name", name) +
-                     TomlLine("role", options_.role.empty() ? "writer" : options_.role) +
-                     PrefixLines(options_.access));
-    }
     for (const std::string& name : names) {
       const Result<IssuedCertificate> planned = PlanCertificate(name, {});
       CAIRN_RETURN_IF_ERROR(planned.status());
       result_.clients[name] = planned.value();
+      CAIRN_RETURN_IF_ERROR(PlanClientTable(name, planned.value()));
     }
     return Status::Ok();
+  }
+
+  /// Adds the client's table if it has none, and pins a new key.
+  Status PlanClientTable(const std::string& name, const IssuedCertificate& planned) {
+    const bool is_new = planned.state == IssuedCertificate::State::kNew;
+    const Result<std::string> pem =
+        is_new ? created_.back().second : ReadTextFile(planned.certificate);
+    CAIRN_RETURN_IF_ERROR(pem.status());
+    std::vector<std::string> pins = {keys::IdentityOf(pem.value()).value().key_hash.Hex()};
+    const auto client = std::ranges::find(cluster_.clients, name,
+                                          [](const Client& each) { return each.caller.name; });
+    if (client == cluster_.clients.end()) {
+      editor_.Append("\n[[client]]\n" + TomlLine("name", name) +
+                     TomlLine("role", options_.role.empty() ? "writer" : options_.role) +
+                     PrefixLines(options_.access) + "certificate_sha256 = " + TomlList(pins) +
+                     "\n");
+      return Status::Ok();
+    }
+    // While the authority is being replaced, clients still use the certificates of the old one.
+    const bool keeps_old = result_.is_new_authority && (cluster_.nodes.front().tls.enabled() ||
+                                                        !client->caller.certificates.empty());
+    if (!is_new || (keeps_old && client->caller.certificates.empty())) {
+      return Status::Ok();
+    }
+    for (const Hash& pin : keeps_old ? client->caller.certificates : std::vector<Hash>()) {
+      pins.push_back(pin.Hex());
+    }
+    return editor_.SetListInClient(name, "certificate_sha256", pins);
   }
 
   Status Write() {
@@ -266,6 +301,12 @@ class CertificateIssuer {
 };
 
 }  // namespace
+
+Result<keys::CertifiedKey> IssueUserCertificate(const Cluster& cluster, const std::string& name) {
+  const CertificateOptions options{.clients = {name}};
+  CAIRN_RETURN_IF_ERROR(CheckCertificateOptions(options));
+  return CertificateIssuer(cluster, {}, options).IssueForUser(name);
+}
 
 Result<IssueResult> IssueCertificates(const std::string& cluster_file,
                                       const CertificateOptions& options) {

@@ -6,9 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "api/permission.h"
+#include "api/caller.h"
 #include "base/common/status.h"
 #include "base/common/types.h"
+#include "base/keys/authority.h"
+#include "config/cluster.h"
 
 namespace cairn::config {
 
@@ -21,7 +23,7 @@ struct CertificateOptions {
   std::vector<std::string> hosts = {};  ///< Extra names and addresses for every node.
   int days = kDefaultCertificateDays;   ///< 1 to kAuthorityDays.
   bool renew = false;                   ///< Renews certificates even if they have time left.
-  api::Caller access = {};              ///< Holds the prefix lists for `clients`.
+  api::FileClient access = {};          ///< Holds the prefix lists for `clients`.
 };
 
 /// Paths are absolute.
@@ -51,11 +53,15 @@ struct IssueResult {
 /// Creates the missing .pem and .key files for ca, nodeN and each client in certs/ beside the
 /// cluster file. Adds any missing http_client_ca, http_cert, http_key and client tables to the
 /// cluster file. Renews certificates that lack a host or have less than a third of their lifetime
-/// left. Never overwrites a key or the authority.
+/// left. Pins each new key of a client. Never overwrites a key or the authority.
 ///
 /// Returns kUsage and changes nothing if the cluster has no keys, uses another authority, or has a
 /// conflicting file in certs/.
 [[nodiscard]] Result<IssueResult> IssueCertificates(const std::string& cluster_file,
                                                     const CertificateOptions& options);
+
+/// Signs a certificate for a new key with the authority in certs/, and writes no file.
+[[nodiscard]] Result<keys::CertifiedKey> IssueUserCertificate(const Cluster& cluster,
+                                                              const std::string& name);
 
 }  // namespace cairn::config

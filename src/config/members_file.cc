@@ -21,11 +21,7 @@ std::string PortLine(const std::string& name, std::uint16_t port) {
 }
 
 std::string ListLine(const std::string& name, const std::vector<std::string>& texts) {
-  std::string list;
-  for (const std::string& text : texts) {
-    list += (list.empty() ? "" : ", ") + TomlString(text);
-  }
-  return list.empty() ? "" : name + " = [" + list + "]\n";
+  return texts.empty() ? "" : name + " = " + TomlList(texts) + "\n";
 }
 
 /// Writes paths below the cluster file's folder as relative, so that they work on other machines.
@@ -51,6 +47,7 @@ keys::TlsFiles SharedTls(const Cluster& file) {
 
 std::string NodeSection(const NodeAddress& node, const Cluster& file, bool shares_tls) {
   std::string text = "\n[[node]]\nid = " + std::to_string(node.id) + "\n" +
+                     (node.name.empty() ? "" : TomlLine("name", node.name)) +
                      TomlLine("host", node.host) + PortLine("client_port", node.client_port) +
                      PortLine("peer_port", node.peer_port);
   const bool may_serve = MayServeHttp(node, file);
@@ -73,11 +70,15 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
 }
 
 std::string ClientSection(const Client& client) {
-  const api::Caller& caller = client.caller;
+  const api::FileClient& caller = client.caller;
+  std::vector<std::string> pins(caller.certificates.size());
+  std::ranges::transform(caller.certificates, pins.begin(),
+                         [](const Hash& pin) { return pin.Hex(); });
   return "\n[[client]]\n" + TomlLine("name", caller.name) +
          (client.key == PlaceholderKey(caller.name) ? "" : TomlLine("key", client.key.ToBase64())) +
          TomlLine("role", api::NameOf(caller.role)) + PrefixLines(caller) +
-         (caller.token_hash.IsZero() ? "" : TomlLine("token_sha256", caller.token_hash.Hex()));
+         (caller.token_hash.IsZero() ? "" : TomlLine("token_sha256", caller.token_hash.Hex())) +
+         ListLine("certificate_sha256", pins);
 }
 
 }  // namespace
@@ -98,11 +99,19 @@ std::string TomlString(std::string_view text) {
   return quoted + "\"";
 }
 
+std::string TomlList(const std::vector<std::string>& texts) {
+  std::string list;
+  for (const std::string& text : texts) {
+    list += (list.empty() ? "" : ", ") + TomlString(text);
+  }
+  return "[" + list + "]";
+}
+
 std::string TomlLine(const std::string& name, std::string_view text) {
   return name + " = " + TomlString(text) + "\n";
 }
 
-std::string PrefixLines(api::Caller caller) {
+std::string PrefixLines(api::FileClient caller) {
   std::string lines;
   for (const auto& [name, list] : kPrefixLists) {
     std::ranges::sort(caller.*list);
@@ -111,7 +120,7 @@ std::string PrefixLines(api::Caller caller) {
   return lines;
 }
 
-Status CheckSameRights(const Cluster& file, const api::Caller& caller, const std::string& role,
+Status CheckSameRights(const Cluster& file, const api::FileClient& caller, const std::string& role,
                        const std::string& prefix_lines) {
   const std::string has = "client " + TomlString(caller.name) + " has ";
   const std::string advice = " in " + file.path + "; change it there, or leave ";
@@ -146,7 +155,7 @@ Hash ClientsDigest(const Cluster& file) {
   for (const Client& client : file.clients) {
     tables.insert(ClientSection(client));
   }
-  std::string text;
+  std::string text = file.require_client_certificate ? "require_client_certificate" : "";
   for (const std::string& table : tables) {
     text += table;
   }
@@ -161,6 +170,9 @@ api::AccessRules BuildAccessRules(const Cluster& file) {
   if (file.plain_links) {
     rules["plain_links"] = {};
   }
+  if (file.require_client_certificate) {
+    rules["require_client_certificate"] = {};
+  }
   return rules;
 }
 
@@ -171,7 +183,8 @@ Member ToMember(const NodeAddress& node) {
                       .peer_port = node.peer_port,
                       .http_port = node.http_port,
                       .etcd_port = node.etcd_port,
-                      .key = node.key ? node.key->bytes : LinkKey{}}};
+                      .key = node.key ? node.key->bytes : LinkKey{},
+                      .name = node.name}};
 }
 
 std::vector<Member> ToMemberEntries(const Cluster& file) {
@@ -187,7 +200,8 @@ NodeAddress ToNodeAddress(const Member& member) {
                    .client_port = address.client_port,
                    .peer_port = address.peer_port,
                    .http_port = address.http_port,
-                   .etcd_port = address.etcd_port};
+                   .etcd_port = address.etcd_port,
+                   .name = address.name};
   if (address.key != LinkKey{}) {
     node.key = keys::PublicKey{address.key};
   }
@@ -231,7 +245,7 @@ std::vector<NodeAddress> ResolveNodes(const Members& members, const Cluster& fil
       node.tls = listed->tls;
       node.http_urls = listed->http_urls;
     }
-    if (!node.host.empty()) {
+    if (!node.host.empty() && (node.key || !file.has_keys() || !members.IsReserved(node.id))) {
       nodes.push_back(std::move(node));
     }
   }
@@ -240,7 +254,8 @@ std::vector<NodeAddress> ResolveNodes(const Members& members, const Cluster& fil
 
 std::string WildcardWarning(const std::vector<Client>& clients) {
   for (const Client& client : clients) {
-    for (const std::string& prefix : client.caller.ReadablePrefixes()) {
+    for (const api::Grant& grant : client.caller.grants()) {
+      const std::string& prefix = grant.key;
       if (const std::size_t star = prefix.find('*'); star != std::string::npos) {
         return "the prefix " + TomlString(prefix) + " of client " + client.caller.name +
                " matches only keys with a literal *, because prefixes have no wildcards: " +
@@ -262,6 +277,7 @@ std::string FormatCluster(const Cluster& file, const Members& members,
   text += file.allow_faults ? "allow_faults = true\n" : "";
   text += file.insecure ? "insecure = true\n" : "";
   text += file.plain_links ? "plain_links = true\n" : "";
+  text += file.require_client_certificate ? "require_client_certificate = true\n" : "";
   if (file.etcd_progress_seconds) {
     text += "etcd_progress_seconds = " + std::to_string(*file.etcd_progress_seconds) + "\n";
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/call.h"
 #include "base/common/members.h"
 #include "config/cluster.h"
 
@@ -35,12 +36,13 @@ namespace cairn::config {
 
 /// Returns the text as a TOML string, in quotes.
 [[nodiscard]] std::string TomlString(std::string_view text);
+[[nodiscard]] std::string TomlList(const std::vector<std::string>& texts);
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TomlLine(const std::string& name, std::string_view text);
 /// Returns a TOML line for each prefix list. Prefixes are sorted, so equal rights give equal text.
-[[nodiscard]] std::string PrefixLines(api::Caller caller);
+[[nodiscard]] std::string PrefixLines(api::FileClient caller);
 /// Returns kUsage if `role` or `prefix_lines` is not empty and differs from what the client has.
-[[nodiscard]] Status CheckSameRights(const Cluster& file, const api::Caller& caller,
+[[nodiscard]] Status CheckSameRights(const Cluster& file, const api::FileClient& caller,
                                      const std::string& role, const std::string& prefix_lines);
 /// Returns false if LoadCluster would reject the node's http_port for lack of a key or certificate.
 [[nodiscard]] bool MayServeHttp(const NodeAddress& node, const Cluster& file);

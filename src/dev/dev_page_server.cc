@@ -63,14 +63,15 @@ ports::Authenticator MakeAdminTokenRule(const config::Cluster& cluster) {
     return {};
   }
   return {
-      .find_by_token = [&cluster](const std::string& token) -> std::shared_ptr<const api::Caller> {
+      .find_caller = [&cluster](const net::http::Request& request) -> Result<api::CallerPtr> {
         for (const config::Client& client : cluster.clients) {
-          if (client.caller.role == api::Role::kAdmin &&
-              client.caller.token_hash == chain::Sha256(token)) {
-            return std::make_shared<const api::Caller>(client.caller);
+          if (client.caller.role == api::Role::kAdmin && !request.token.empty() &&
+              client.caller.token_hash == chain::Sha256(request.token)) {
+            return api::MakeCaller(client.caller);
           }
         }
-        return nullptr;
+        return Status::Denied(
+            "this needs the token of an admin in the cluster file; `cairn keys token` makes one");
       },
       .is_public =
           [](const net::http::Request& request) {

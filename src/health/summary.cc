@@ -211,7 +211,7 @@ void WarnOfDifference(const ReplicaStatus& a, const ReplicaStatus& b, Summary* s
 void CheckDivergence(const api::StatusReport& report, Summary* summary) {
   for (const auto& [code, note] : report.coded_notes) {
     if (code == api::NoteCode::kDivergence || code == api::NoteCode::kStatesDiffer ||
-        code == api::NoteCode::kLostFiles) {
+        code == api::NoteCode::kUserClash || code == api::NoteCode::kLostFiles) {
       summary->problem = Status::Integrity(note);
     }
   }

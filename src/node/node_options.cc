@@ -21,17 +21,23 @@ std::optional<keys::LinkKeys> OwnLinkKeys(const config::Cluster& cluster) {
 }  // namespace
 
 // Nodes are admin clients, too, because the holder of a node's key can do everything anyway.
-ports::Callers MakeCallers(const config::Cluster& cluster, const Members& members) {
-  ports::Callers callers;
+access::FileAccess MakeFileAccess(const config::Cluster& cluster, const Members& members) {
+  access::FileAccess file{.plain_links = cluster.plain_links,
+                          .requires_certificate = cluster.require_client_certificate};
   for (const config::Client& client : cluster.clients) {
-    callers.emplace(client.key, std::make_shared<const api::Caller>(client.caller));
+    file.clients.emplace(client.key.bytes, client.caller);
   }
   for (const auto& [key, node] : CollectNodeKeys(members, cluster)) {
-    callers.emplace(
-        key, std::make_shared<const api::Caller>(api::Caller{
-                 "node" + std::to_string(node), api::Role::kAdmin, {}, keys::AuthorOf(key)}));
+    file.clients.emplace(
+        key.bytes,
+        api::FileClient{"node" + std::to_string(node), api::Role::kAdmin, {}, keys::AuthorOf(key)});
   }
-  return callers;
+  return file;
+}
+
+access::CallerTablePtr MakeStartupCallers(const config::Cluster& cluster, const Members& members) {
+  return std::make_shared<const access::CallerTable>(MakeFileAccess(cluster, members), api::Users{},
+                                                     access::Startup::kWithUsers, 1);
 }
 
 replica::Options MakeReplicaOptions(const config::Cluster& cluster, const DurableState& durable,

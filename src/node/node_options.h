@@ -41,8 +41,11 @@ struct NodeOptions {
                                                       const storage::Identity& identity);
 [[nodiscard]] ports::NativePortOptions MakeNativePortOptions(const config::Cluster& cluster,
                                                              const storage::Identity& identity);
-/// Returns the keys that may connect as clients, with their permissions.
-[[nodiscard]] ports::Callers MakeCallers(const config::Cluster& cluster,
-                                         const Members& members = {});
+/// Returns the file's clients, and the nodes of the file and of `members`.
+[[nodiscard]] access::FileAccess MakeFileAccess(const config::Cluster& cluster,
+                                                const Members& members);
+/// Returns the callers of a node that has no state yet, and so can't know the users.
+[[nodiscard]] access::CallerTablePtr MakeStartupCallers(const config::Cluster& cluster,
+                                                        const Members& members = {});
 
 }  // namespace cairn::node

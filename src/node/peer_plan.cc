@@ -59,25 +59,27 @@ std::string FormatMemberAddress(const MemberAddress& address) {
   if (address.etcd_port != 0) {
     text += fmt::format(", etcd_port {}", address.etcd_port);
   }
+  if (!address.name.empty()) {
+    text += ", name " + address.name;
+  }
   return text + ")";
 }
 
 void CompareEntry(const Members& members, const Member& member, const Member& listed, NodeId self,
                   std::vector<std::string>* messages) {
   const NodeId id = member.id;
-  // Only a node's own entry is known to be correct. An update from a stale file would undo a move.
+  // Nodes learn the others' addresses from the chain, so only a node's own entry must be current.
   const std::string advice =
       id == self ? fmt::format("`cairn member update {}` with its file records that", id)
                  : fmt::format("if the file is out of date, {}", kRenewFileAdvice);
   const std::string file_address = FormatMemberAddress(listed.address);
   if (const std::string chain_address = FormatMemberAddress(member.address);
-      file_address != chain_address) {
-    messages->push_back(fmt::format("node {} {} {}, and the chain knows it at {}: {}", id,
-                                    id == self ? "runs at" : "is in the cluster file at",
+      id == self && file_address != chain_address) {
+    messages->push_back(fmt::format("node {} runs at {}, and the chain knows it at {}: {}", id,
                                     file_address, chain_address, advice));
   }
   const LinkKey& key = listed.address.key;
-  if (key == member.address.key || key == LinkKey{}) {
+  if (key == member.address.key || key == LinkKey{} || (id != self && members.IsRetiredKey(key))) {
     return;
   }
   messages->push_back(
@@ -94,6 +96,11 @@ void CompareEntry(const Members& members, const Member& member, const Member& li
                         members.HasOriginalEntry(id) ? "" : ", and both are admitted", advice));
 }
 
+std::size_t CountListedVoters(const Members& members, const config::Cluster& file) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      file.nodes, [&](const config::NodeAddress& node) { return members.HasVoter(node.id); }));
+}
+
 }  // namespace
 
 bool PreventsRejoining(const Members& members, const config::Cluster& file) {
@@ -102,8 +109,7 @@ bool PreventsRejoining(const Members& members, const config::Cluster& file) {
 }
 
 Status CheckFormsNoSecondCluster(const Members& members, const config::Cluster& file, NodeId self) {
-  const auto named = static_cast<std::size_t>(std::ranges::count_if(
-      file.nodes, [&](const config::NodeAddress& node) { return members.HasVoter(node.id); }));
+  const std::size_t named = CountListedVoters(members, file);
   if (!file.cluster_key.empty() || !config::HasMembershipChanged(members) ||
       !members.HasVoter(self) || named >= QuorumOf(members.CountVoters())) {
     return Status::Ok();
@@ -136,6 +142,9 @@ PeerPlan PlanPeers(const replica::Contacts& contacts, const config::Cluster& fil
     const config::NodeAddress* const listed = file.Find(peer.id);
     const MaybeKey key = usable(LinkKeyOf(peer));
     const MaybeKey listed_key = listed == nullptr ? std::nullopt : usable(listed->key);
+    if (!key && !listed_key && file.has_keys() && members.IsReserved(peer.id)) {
+      continue;  // Whoever answers at that address can't prove that it is the node.
+    }
     const net::PeerAddress first{peer.id, peer.address.host, peer.address.peer_port,
                                  key ? key : listed_key};
     (key || !listed_key ? plan.peers : from_file).push_back(first);
@@ -198,21 +207,18 @@ std::vector<std::string> DescribeFileDifferences(const Members& members,
     const FormerMember* const removal = members.FindRemoval(id);
     if (member != nullptr && listed != nullptr) {
       CompareEntry(members, *member, config::ToMember(*listed), self, &messages);
-    } else if (member != nullptr) {
-      messages.push_back(fmt::format(
-          "node {} is a member, and was not in the cluster file when this node read it: add it if "
-          "it is still missing (`cairn member list --toml` prints all members), and run `cairn "
-          "keys reload`",
-          id));
-    } else if (listed != nullptr && removal != nullptr) {
-      messages.push_back(fmt::format(
-          "node {} was removed at slot {}, and was in the cluster file when this node read it: {}",
-          id, removal->end_slot, kRenewFileAdvice));
-    } else if (listed != nullptr) {
+    } else if (listed != nullptr && removal == nullptr) {
       messages.push_back(fmt::format(
           "node {} is in the cluster file, but is not a member: `cairn member add {}` makes it one",
           id, id));
     }
+  }
+  if (members.changed_slot != 0 &&
+      CountListedVoters(members, file) < QuorumOf(members.CountVoters())) {
+    messages.push_back(fmt::format(
+        "the cluster file names no majority of the voters, so this node may not find them after a "
+        "disk loss: {}",
+        kRenewFileAdvice));
   }
   if (PreventsRejoining(members, file)) {
     messages.push_back(fmt::format(

@@ -67,20 +67,10 @@ void Settings::ApplyContacts(bool new_clients) {
   auto node_keys = CollectNodeKeys(contacts.members, cluster_);
   if (new_clients || node_keys != node_keys_) {
     node_keys_ = std::move(node_keys);
-    UpdateCallers();
+    replica_->SetFileAccess(MakeFileAccess(cluster_, replica_->members()));
+    port_->SetCallers(replica_->callers());
   }
   WarnIfMoved();
-}
-
-void Settings::UpdateCallers() {
-  const ports::Callers known = MakeCallers(cluster_, replica_->members());
-  port_->SetCallers(known, cluster_.plain_links);
-  replica_->RequireAuthors(cluster_.has_keys() && !cluster_.plain_links);
-  std::vector<api::Caller> callers;
-  for (const auto& [key, caller] : known) {
-    callers.push_back(*caller);
-  }
-  replica_->SetCallers(callers);
 }
 
 void Settings::WarnIfMoved() {
@@ -113,6 +103,13 @@ void Settings::AddToReport(api::StatusReport* report) const {
         ", and this node's blocks have " + replica_->heads().origin() +
         ": correct the file, or stop the node if it is in the wrong cluster");
   }
+  if (const std::vector<std::string>& clashes = replica_->callers()->clashes(); !clashes.empty()) {
+    report->AddNote(api::NoteCode::kUserClash,
+                    fmt::format("node {} ignores the user {}, because its cluster file has the "
+                                "same name, key or token: "
+                                "remove that [[client]] table, or run `cairn user remove`",
+                                identity().node, text::Quote(clashes.front())));
+  }
   const Members& members = replica_->members();
   const auto joining = std::ranges::find(members.entries, MemberRole::kJoining, &Member::role);
   if (joining != members.entries.end() && members.HasVoter(identity().node) && LacksClusterKey()) {
@@ -143,13 +140,53 @@ Status Settings::CheckClusterKey(const config::Cluster& cluster) const {
              : Status::Ok();
 }
 
+Status Settings::CheckNoNewClash(const config::Cluster& cluster) const {
+  const access::CallerTable& current = *replica_->callers();
+  const access::CallerTable next(MakeFileAccess(cluster, replica_->members()), current.users(),
+                                 current.startup(), 0);
+  for (const std::string& name : next.clashes()) {
+    if (std::ranges::count(current.clashes(), name) == 0) {
+      return Status::Usage(
+          cluster.path + " gives a client the name, key or token of the user " + text::Quote(name) +
+          ": change that table, or run `cairn user remove` first; nothing was reloaded");
+    }
+  }
+  return Status::Ok();
+}
+
+std::vector<std::string> Settings::FindStillCertified(const config::Cluster& cluster) const {
+  const access::CallerTable next(MakeFileAccess(cluster, replica_->members()),
+                                 replica_->callers()->users(), access::Startup::kDone, 0);
+  std::vector<std::string> names;
+  for (const config::Client& client : cluster_.clients) {
+    const api::CallerPtr successor = next.ForCertificate(client.caller.name, {});
+    if (successor != nullptr && successor->users_revision != 0 &&
+        next.users().FindUser(client.caller.name) == nullptr) {
+      names.push_back(client.caller.name);
+    }
+  }
+  return names;
+}
+
 Result<api::FaultDone> Settings::Reload() {
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
+  const std::vector<std::string> still_certified =
+      cluster.ok() ? FindStillCertified(cluster.value()) : std::vector<std::string>();
   const Result<std::string> done =
       cluster.ok() ? ApplyFile(cluster.value()) : Result<std::string>(cluster.status());
   if (!done.ok()) {
     spdlog::error("the old keys and clients stay: {}", done.status().message());
     return done.status();
+  }
+  if (!still_certified.empty()) {
+    std::string message = done.value();
+    for (const std::string& name : still_certified) {
+      message += fmt::format(
+          "; a certificate of {0} now has the rights of {1}: run `cairn user remove {0}`",
+          text::Quote(name, name.size()), api::kAnyCertificate);
+    }
+    spdlog::warn(message);
+    return Status::Other(message);
   }
   // The keys are applied anyway, so that a pending restart never delays a revocation.
   if (const auto names = SettingsNeedingRestart(cluster_, cluster.value(), identity().node);
@@ -191,6 +228,7 @@ Status Settings::CheckChanges(const config::Cluster& cluster) const {
     }
   }
   CAIRN_RETURN_IF_ERROR(CheckClusterKey(cluster));
+  CAIRN_RETURN_IF_ERROR(CheckNoNewClash(cluster));
   return config::CheckListen(cluster, self, cluster_.listen);
 }
 
@@ -204,6 +242,7 @@ bool Settings::ApplyNodes(const config::Cluster& cluster) {
   own.key = cluster.Find(self)->key;
   cluster_.nodes = std::move(nodes);
   cluster_.clients = cluster.clients;
+  cluster_.require_client_certificate = cluster.require_client_certificate;
   clients_digest_ = config::ClientsDigest(cluster_);
   cluster_.cluster_key = cluster.cluster_key;
   cluster_.plain_links = cluster.plain_links;

@@ -40,13 +40,15 @@ class Settings {
   [[nodiscard]] const storage::Identity& identity() const { return durable_->directory.identity(); }
   /// `new_clients` means that the file's clients may have changed.
   void ApplyContacts(bool new_clients);
-  /// Passes the list of clients to the ports and the replica.
-  void UpdateCallers();
   void WarnIfMoved();
   /// Returns kUsage if the file has a change that a running node can't apply.
   [[nodiscard]] Status CheckChanges(const config::Cluster& cluster) const;
   /// Returns kUsage if the file would newly keep this node from rejoining after a disk loss.
   [[nodiscard]] Status CheckClusterKey(const config::Cluster& cluster) const;
+  /// Returns kUsage if the file would newly give a client a user's name, key or token.
+  [[nodiscard]] Status CheckNoNewClash(const config::Cluster& cluster) const;
+  /// Returns the clients that the file removes, and whose certificates would still be accepted.
+  [[nodiscard]] std::vector<std::string> FindStillCertified(const config::Cluster& cluster) const;
   [[nodiscard]] bool HasWrongKey(const config::Cluster& cluster) const;
   [[nodiscard]] bool LacksClusterKey() const {
     return cluster_.cluster_key.empty() || HasWrongKey(cluster_);

@@ -12,6 +12,7 @@
 #include "core/chain/head.h"
 #include "core/chain/history_tree.h"
 #include "core/kv/state_machine.h"
+#include "core/kv/user_rows.h"
 #include "offline/new_directories.h"
 #include "offline/output_directory.h"
 #include "offline/scratch_state.h"
@@ -33,6 +34,7 @@ class Importer {
     now_ = options_.wall_clock();
     CAIRN_RETURN_IF_ERROR(sorted);
     CAIRN_RETURN_IF_ERROR(ChooseRevision());
+    CAIRN_RETURN_IF_ERROR(ImportUsers());
     CAIRN_RETURN_IF_ERROR(
         CheckSpaceForNodes(result_.counts.bytes, options_.cluster.nodes.size(), partial));
     NewDirectories directories(blocks_.front(), options_.cluster, options_.cluster.nodes, partial);
@@ -68,6 +70,31 @@ class Importer {
     return counts.status();
   }
 
+  /// Accounts that the source has not enforced may be forgotten, so they must not come alive.
+  Status ImportUsers() {
+    const SourceUsers source = source_->users();
+    if (source.is_enabled && options_.accepts_certificates) {
+      CAIRN_RETURN_IF_ERROR(CheckNoRightsGained(source.users, options_.file_clients));
+    }
+    std::set<std::string> file_names;
+    for (const api::FileClient& client : options_.file_clients) {
+      file_names.insert(client.name);
+    }
+    const bool has_keys = options_.nodes.front().address.key != LinkKey{};
+    result_.users =
+        ConvertUsers(source.users, file_names,
+                     !source.is_enabled ? "the snapshot has authentication disabled"
+                     : has_keys         ? ""
+                                : "the cluster file has no keys, so ANY CLIENT MAY READ AND WRITE "
+                                  "ALL KEYS (run `cairn keys init`, and import again)");
+    const api::Users& users = result_.users.users;
+    if (users.revision != 0) {
+      kv::SaveUsers(users, scratch_->state());
+      scratch_->state()->EndBlock();
+    }
+    return Status::Ok();
+  }
+
   Status ChooseRevision() {
     const Revision max_bump = kMaxImportedNumber - result_.counts.revision;
     if (options_.bump > max_bump) {
@@ -94,7 +121,7 @@ class Importer {
   void ApplyFirstBlocks(const Signers& nodes) {
     const Members table{.entries = chain::MakeMemberEntries(0, {}, options_.nodes, nodes)};
     kv::StateMachine machine(scratch_->state(), options_.cluster.max_sessions);
-    machine.Apply(Seal({MakeFormRequest(table.incarnations()), MakeVersionRequest(kFloorVersion),
+    machine.Apply(Seal({MakeFormRequest(table.incarnations()), MakeVersionRequest(kNewestVersion),
                         MakeMembersRequest({.entries = table.entries})}));
     machine.TakeRevision(result_.compacted);
     machine.Apply(Seal({MakeCheckpointRequest()}));

@@ -3,7 +3,7 @@
 // The new chain has these blocks after genesis:
 //
 //   1   kForm, kVersion, kMembers
-//   2   kCheckpoint. Its file holds the imported keys and leases, and is the base of all nodes
+//   2   kCheckpoint. Its file holds the imported keys, leases and users, and is the base of all nodes
 //   3   kPrune, marked as imported; kIdentify; kSkip, unless `bump` is set
 //
 // Replaying blocks 1 and 2 would not produce the imported state, so no node replays them. Block 3
@@ -20,6 +20,7 @@
 #include "core/chain/block_format.h"
 #include "offline/import_rows.h"
 #include "offline/import_source.h"
+#include "offline/import_users.h"
 #include "offline/new_cluster.h"
 
 namespace cairn::offline {
@@ -37,6 +38,9 @@ struct ImportOptions {
   ImportProgress progress = {};
   /// Added to the source's revision. If unset, the revision skips to one derived from the clock.
   std::optional<Revision> bump = {};
+  std::vector<api::FileClient> file_clients = {};  ///< No user gets one of their names.
+  bool accepts_certificates = false;
+};  ///< No user gets one of these names.
 };
 
 struct ImportResult {
@@ -45,6 +49,7 @@ struct ImportResult {
   Revision new_revision = 0;  ///< The store's revision after block 3.
   Hash digest = {};           ///< The checkpoint's digest.
   std::string cluster_key = {};
+  ImportedUsers users = {};
   std::vector<NewDirectory> directories = {};  ///< One for each node, ascending by id.
 };
 

@@ -111,8 +111,27 @@ Status EtcdSnapshotSource::VisitElement(std::string_view bucket, const bolt::Ele
       (element.key == bolt::kFinishedCompaction || element.key == bolt::kScheduledCompaction)) {
     return RecordCompaction(element);
   }
-  if (bucket == bolt::kUsersBucket || bucket == bolt::kRolesBucket) {
-    (bucket == bolt::kUsersBucket ? remarks_.users : remarks_.roles).Add(element.key);
+  return ReadAuthRecord(bucket, element);
+}
+
+Status EtcdSnapshotSource::ReadAuthRecord(std::string_view bucket, const bolt::Element& element) {
+  const auto add = [&element](auto& entries, auto record) {
+    if (record.ok()) {
+      entries[element.key] = std::move(record).value();
+    }
+    return record.status();
+  };
+  if (bucket == bolt::kUsersBucket) {
+    return add(users_.users.users, bolt::ReadUserRecord(&file_, element.value));
+  }
+  if (bucket == bolt::kRolesBucket) {
+    return add(users_.users.roles, bolt::ReadRoleRecord(&file_, element.value));
+  }
+  if (bucket == bolt::kAuthBucket && element.key == bolt::kAuthEnabled &&
+      element.value.bytes == 1) {
+    const Result<std::string_view> value = file_.View(element.value);
+    users_.is_enabled = value.ok() && value.value() == "\x01";
+    return value.status();
   }
   return Status::Ok();
 }

@@ -34,8 +34,6 @@ struct NameSample {
 struct SnapshotRemarks {
   bool has_checksum = false;
   bool has_both_metas = false;  ///< See bolt::FileReader.
-  NameSample users = {};        ///< Not imported.
-  NameSample roles = {};        ///< Not imported.
   /// Keys whose lease is missing from the file. etcd never expires them, so they get no lease.
   NameSample orphans = {};
 };
@@ -61,6 +59,8 @@ class EtcdSnapshotSource final : public ImportSource {
   [[nodiscard]] std::uint64_t bytes() const override { return file_.input().bytes; }
   [[nodiscard]] std::uint64_t read_bytes() const override { return read_bytes_; }
 
+  [[nodiscard]] SourceUsers users() const override { return users_; }
+
   /// Complete once Next has returned End.
   [[nodiscard]] const SnapshotRemarks& remarks() const { return remarks_; }
 
@@ -68,6 +68,7 @@ class EtcdSnapshotSource final : public ImportSource {
   Status VerifyChecksum();
   Result<Hash> HashExtent(bolt::Extent extent, bool report_progress);
   Status VisitElement(std::string_view bucket, const bolt::Element& element);
+  Status ReadAuthRecord(std::string_view bucket, const bolt::Element& element);
   Status IndexKey(const bolt::Element& element);
   Status RecordCompaction(const bolt::Element& element);
   /// `record` is empty for a deleted key.
@@ -82,6 +83,7 @@ class EtcdSnapshotSource final : public ImportSource {
   ProgressCallback on_progress_;
   bool may_lack_checksum_;
   SnapshotRemarks remarks_;
+  SourceUsers users_;
   Revision revision_ = 1;  // etcd's revision before its first write.
   std::uint64_t indexed_rows_ = 0;
   std::string next_row_;                               // Empty at the end of the index.

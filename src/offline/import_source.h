@@ -8,6 +8,7 @@
 
 #include "api/lease.h"
 #include "api/range.h"
+#include "api/users.h"
 #include "base/common/status.h"
 
 namespace cairn::offline {
@@ -24,6 +25,12 @@ struct OversizedKey {
   std::uint64_t value_bytes = 0;
 };
 
+/// The users and roles of a source, not validated yet.
+struct SourceUsers {
+  api::Users users = {};
+  bool is_enabled = false;  ///< The source has enforced them.
+};
+
 class ImportSource {
  public:
   struct End {};
@@ -36,6 +43,8 @@ class ImportSource {
   [[nodiscard]] virtual Result<Revision> Begin() = 0;
   /// Returns End if the source is complete. Keys come in any order, but each after its lease.
   [[nodiscard]] virtual Result<Item> Next() = 0;
+  /// Requires: Begin has succeeded.
+  [[nodiscard]] virtual SourceUsers users() const { return {}; }
   /// Returns the position of the last item for error messages, such as "line 7".
   [[nodiscard]] virtual std::string Location() const = 0;
   /// Returns the size of the source, or 0 if unknown.

@@ -6,6 +6,7 @@
 #include <future>
 
 #include "api/operation.h"
+#include "api/user_format.h"
 #include "base/common/retention.h"
 #include "base/common/return_if_error.h"
 #include "base/text/text.h"
@@ -75,6 +76,11 @@ class ChainCopier {
     CAIRN_RETURN_IF_ERROR(closing.status());
     result_.closing_block = closing.value();
     result_.time = last_kept_->header.time;
+    for (const auto& [name, user] : machine().users().users) {
+      if (!user.is_removed) {
+        result_.users.push_back(name);
+      }
+    }
     result_.revision = machine().revision();
     result_.last_read = last_read_->slot();
     directories_->AppendClosingBlock(result_.closing_block);
@@ -202,6 +208,9 @@ class ChainCopier {
 
   /// Requires: if the block is kept, it has been applied.
   void RecordWrites(const BlockPtr& block) {
+    if (block->slot() > last_kept_->slot() && !options_.accepts_old_users) {
+      dropped_user_changes_.Add(*block);
+    }
     for (std::size_t index = 0; index < block->requests.size(); ++index) {
       const Op op = block->requests[index].op;
       const api::OperationInfo* const row = api::FindOperation(op);
@@ -272,7 +281,7 @@ class ChainCopier {
           std::to_string(last_read_->slot()) + ", of " + text::TimeText(last_read_->header.time) +
           ".");
     }
-    return Status::Ok();
+    return dropped_user_changes_.CheckEmpty();
   }
 
   OldChain* old_chain_;
@@ -286,6 +295,7 @@ class ChainCopier {
   Revision max_skip_ = 0;         // The highest kSkip target, even in dropped blocks.
   Revision dropped_writes_ = 0;   // Each used at most one revision.
   SignerList signers_;            // As of the last RecordSignerList.
+  DroppedUserChanges dropped_user_changes_;
   NewCluster result_;
 };
 
@@ -321,6 +331,29 @@ Result<NewCluster> FillDirectories(OldChain* old_chain, const RebuildOptions& op
 }
 
 }  // namespace
+
+void DroppedUserChanges::Add(const Block& block) {
+  for (const Request& request : block.requests) {
+    if (request.op != Op::kAuth) {
+      continue;
+    }
+    const auto edits = api::DecodeUserEdits(request.value);
+    if (edits.ok() &&
+        (edits->size() > 1 || edits->front().kind != api::UserEdit::Kind::kCompleteLogin)) {
+      lines_ += fmt::format("  slot {}: {}\n", block.slot(), api::DescribeUserEdits(request.value));
+    }
+  }
+}
+
+Status DroppedUserChanges::CheckEmpty() const {
+  return lines_.empty()
+             ? Status::Ok()
+             : Status::Usage(
+                   "these later changes of users would be dropped, so old credentials and "
+                   "rights would work again:\n" +
+                   lines_ +
+                   "Pass --accept-old-users, and repeat the changes before clients connect.");
+}
 
 Result<NewCluster> RebuildCluster(OldChain* chain, const RebuildOptions& options) {
   std::optional<Result<NewCluster>> result;

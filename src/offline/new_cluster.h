@@ -42,6 +42,7 @@ struct RebuildOptions {
   OldChain::Progress base_progress = [](std::uint64_t, std::uint64_t) {};
   /// If set, the new revision is the old chain's highest plus this; else it comes from the clock.
   std::optional<Revision> bump = {};
+  bool accepts_old_users = false;  ///< Allows a restore point that drops changes of users.
 };
 
 /// A request that can change keys. `block` is null if there is no such request.
@@ -75,6 +76,19 @@ struct NewCluster {
   std::vector<std::pair<Slot, Hash>> recoveries = {};
   WriteInBlock last_kept = {};  ///< Writes below the base are unknown.
   WriteInBlock first_dropped = {};
+  std::vector<std::string> users = {};  ///< The names of the users after the last kept block.
+};
+
+/// Collects the changes of users in blocks that a rebuild drops. A dropped revocation would give
+/// the right back, so the operator must accept that.
+class DroppedUserChanges {
+ public:
+  void Add(const Block& block);
+  /// Returns kUsage, with a list of the changes, if there are any.
+  [[nodiscard]] Status CheckEmpty() const;
+
+ private:
+  std::string lines_;
 };
 
 /// Creates `out`/node1, node2, ... for all nodes or for none (see CreateOutputDirectory). Always

@@ -67,9 +67,23 @@ text::Json DirectoriesJson(const std::vector<NewDirectory>& directories) {
   return json;
 }
 
-std::string ConsequencesText(const NewCluster& cluster) {
+std::string ConsequencesText(const NewCluster& cluster, bool has_keys) {
   const Slot tip = cluster.closing_block->slot() - 1;
   std::string text = NewMembersText(cluster);
+  if (!cluster.users.empty()) {
+    std::vector<std::string> names;
+    names.reserve(cluster.users.size());
+    for (const std::string& name : cluster.users) {
+      names.push_back(text::Quote(name, name.size()));
+    }
+    text += fmt::format(
+        "THE USERS ARE THOSE OF {}, with the credentials and rights of that time:\n{}.\nRepeat "
+        "any later revocation.{}\n",
+        text::TimeText(cluster.time), text::JoinWords(names),
+        has_keys
+            ? ""
+            : " THE CLUSTER FILE HAS NO KEYS, so no rights are enforced: run `cairn keys init`.");
+  }
   if (cluster.chain_ahead > 60 * kSecond) {
     text +=
         "CHECK THE CLOCK: the old cluster's newest block is dated after the time on this machine.\n"
@@ -124,6 +138,7 @@ text::Json NewClusterJson(const NewCluster& cluster) {
     json["recoveries"].push_back(chain::FormatRecovery(recovery));
   }
   json["nodes"] = DirectoriesJson(cluster.directories);
+  json["users"] = cluster.users;
   json["nodes_before"] = cluster.nodes_before;
   return json;
 }

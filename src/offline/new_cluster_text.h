@@ -16,7 +16,7 @@ namespace cairn::offline {
 /// Returns an array of objects with the fields id, incarnation, directory and role.
 [[nodiscard]] text::Json DirectoriesJson(const std::vector<NewDirectory>& directories);
 /// Returns the lines that explain the consequences for operators and clients.
-[[nodiscard]] std::string ConsequencesText(const NewCluster& cluster);
+[[nodiscard]] std::string ConsequencesText(const NewCluster& cluster, bool has_keys);
 /// Returns an object with the fields tip, revision, time, slot, hash, base, new_revision,
 /// cluster_key, accept_recovery, recoveries, nodes and nodes_before.
 [[nodiscard]] text::Json NewClusterJson(const NewCluster& cluster);

@@ -211,7 +211,7 @@ std::vector<std::string> MoveCommands(const NewDirectory& directory, const Survi
   return commands;
 }
 
-std::string RecoveryResultText(const NewCluster& result, const Survivor& survivor) {
+std::string RecoveryResultText(const NewCluster& result, const Survivor& survivor, bool has_keys) {
   const std::filesystem::path first(result.directories.front().path);
   std::string text = fmt::format(
       "made in {}: a directory for each node, with the chain of node {} up to slot {} and, at slot "
@@ -230,7 +230,7 @@ std::string RecoveryResultText(const NewCluster& result, const Survivor& survivo
              "\nThen start the nodes. `cairn chain --from {0} --to {0}` shows the "
              "decision.\n\n",
              result.closing_block->slot()) +
-         ConsequencesText(result);
+         ConsequencesText(result, has_keys);
 }
 
 text::Json RecoveryResultJson(const NewCluster& result, const Survivors& survivors,
@@ -253,6 +253,22 @@ text::Json RecoveryResultJson(const NewCluster& result, const Survivors& survivo
   return json;
 }
 
+/// Checks the readable blocks above `up_to`. The caller reports a directory that can't be opened.
+Status CheckDropsNoUserChange(const std::vector<std::string>& directories, Slot up_to) {
+  const Result<Survivors> whole = OpenSurvivors(directories);
+  for (std::size_t i = 0; whole.ok() && i < whole->all.size(); ++i) {
+    DroppedUserChanges dropped;
+    for (Slot slot = up_to + 1; slot <= whole->all[i].head().tip; ++slot) {
+      if (const Result<BlockPtr> block = whole->all[i].ledger->Read(slot);
+          block.ok() && block.value()) {
+        dropped.Add(*block.value());
+      }
+    }
+    CAIRN_RETURN_IF_ERROR(dropped.CheckEmpty());
+  }
+  return Status::Ok();
+}
+
 int ReportRecoverError(const RecoverOptions& options, const Status& status, std::ostream& out,
                        std::ostream& err) {
   if (options.json) {
@@ -271,7 +287,11 @@ int ReportRecoverError(const RecoverOptions& options, const Status& status, std:
 
 int RunRecover(const RecoverOptions& options, std::istream& in, std::ostream& out,
                std::ostream& err) {
-  const Result<Survivors> survivors = OpenSurvivors(options.directories, options.up_to);
+  const Status keeps_users = options.up_to && !options.accepts_old_users
+                                 ? CheckDropsNoUserChange(options.directories, *options.up_to)
+                                 : Status::Ok();
+  const Result<Survivors> survivors =
+      keeps_users.ok() ? OpenSurvivors(options.directories, options.up_to) : keeps_users;
   if (!survivors.ok()) {
     return ReportRecoverError(options, survivors.status(), out, err);
   }
@@ -325,7 +345,8 @@ int RunRecover(const RecoverOptions& options, std::istream& in, std::ostream& ou
                .dump(-1, ' ', false, text::Json::error_handler_t::replace)
         << std::endl;
   } else {
-    out << RecoveryResultText(result.value(), survivor) << std::flush;
+    const bool has_keys = nodes->front().address.key != LinkKey{} || options.config.empty();
+    out << RecoveryResultText(result.value(), survivor, has_keys) << std::flush;
   }
   return 0;
 }

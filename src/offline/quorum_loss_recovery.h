@@ -22,6 +22,7 @@ struct RecoverOptions {
   /// The cluster file that lists the new nodes. If empty, the chain's members are kept.
   std::string config = {};
   std::optional<Revision> bump = {};  ///< See RebuildOptions.
+  bool accepts_old_users = false;     ///< Allows `up_to` to drop changes of users.
 };
 
 /// Prints the result to `out` and everything else to `err`, and returns the exit code. If the

@@ -64,7 +64,7 @@ RESTORED = ", but a restore may have lost changes after revision "
 
 RECEIPT, HEAD, OUTCOME, ENTRIES = 1, 3, 4, 5
 PUT, DELETE, TXN, REVOKE, IDENTIFY = 1, 2, 3, 5, 20
-OPERATIONS = dict(enumerate("put del txn lease revoke compact".split(), 1)) | dict(enumerate(
+OPERATIONS = dict(enumerate("put del txn lease revoke compact auth".split(), 1)) | dict(enumerate(
     "genesis form readmit recover identify version members retain checkpoint prune skip".split(),
     16))
 FIELDS = dict(enumerate("value version created revision lease".split(), 1))

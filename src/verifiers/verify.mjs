@@ -34,7 +34,7 @@ const CAVEAT = 'this receipt shows that the request was decided, not that it too
 
 const [RECEIPT, HEAD, OUTCOME, ENTRIES] = [1, 3, 4, 5];
 const enumerate = (first, names) => names.split(' ').map((name, i) => [first + i, name]);
-const OPERATIONS = new Map([...enumerate(1, 'put del txn lease revoke compact'),
+const OPERATIONS = new Map([...enumerate(1, 'put del txn lease revoke compact auth'),
   ...enumerate(16, 'genesis form readmit recover identify version members retain checkpoint prune skip')]);
 const FIELDS = new Map(enumerate(1, 'value version created revision lease'));
 const RELATIONS = new Map(enumerate(1, '= != < >'));

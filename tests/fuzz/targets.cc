@@ -6,6 +6,7 @@
 #include <future>
 
 #include "api/transaction_format.h"
+#include "api/user_format.h"
 #include "base/common/check.h"
 #include "base/keys/key.h"
 #include "core/chain/audit.h"
@@ -21,7 +22,7 @@
 #include "net/grpc/call.h"
 #include "net/http/protocol.h"
 #include "net/zmtp/zmtp.h"
-#include "node/ports/certified_name.h"
+#include "node/ports/authenticate.h"
 #include "node/ports/etcd/message_json.h"
 #include "node/ports/etcd/message_wire.h"
 #include "node/ports/http/access_control.h"
@@ -219,6 +220,30 @@ std::vector<std::string> TransactionSamples(std::uint64_t seed) {
       .otherwise = {api::TxnDelete{.keys = {.from = random.Bytes(9)}}}};
   return {api::EncodeTransaction(transaction),
           api::EncodeResult({true, {{1, false, {{random.Bytes(9), random.Bytes(9)}}}}})};
+}
+
+/// A change of users, and a list of users.
+void UserChanges(std::string_view bytes) {
+  (void)api::DescribeUserEdits(bytes);
+  api::Users users = api::DecodeUsers(bytes).value_or(api::Users{});
+  if (const auto edits = api::DecodeUserEdits(bytes); edits.ok()) {
+    const bool is_applied = api::ApplyUserEdits(edits.value(), &users).ok();
+    CAIRN_CHECK(is_applied || users == api::Users{}, "a failed change leaves nothing behind");
+  }
+  CAIRN_CHECK(api::DecodeUsers(api::EncodeUsers(users)) == users, "users survive their encoding");
+  (void)access::CallerTable({}, users, access::Startup::kDone, 1).List({});
+}
+std::vector<std::string> UserChangeSamples(std::uint64_t seed) {
+  using enum api::UserEdit::Kind;
+  const std::string name = "u" + std::to_string(seed);
+  const std::vector<api::UserEdit> edits = {
+      {.user = name, .credentials = {.key = {1}, .password_hash = "h", .certificates = {{}}}},
+      {kAddRole, {}, "r"},
+      {kGrant, {}, "r", api::GrantOnPrefix(api::Grant::Access::kAppend, "a")},
+      {kGrantRole, name, "r"}};
+  api::Users users;
+  (void)api::ApplyUserEdits(edits, &users);
+  return {api::EncodeUserEdits(edits), api::EncodeUsers(users)};
 }
 
 const chain::ProofStage& SharedProofStage() {
@@ -513,18 +538,20 @@ std::vector<std::string> EtcdMessageSamples(std::uint64_t seed) {
 void ReadHttpHead(net::http::Request request) {
   const ports::OriginPolicy realm{.sites = {{.host = "a", .port = 80, .urls = {"https://b/c"}}},
                                   .port = 80};
-  const ports::Authenticator tokens{
-      .find_by_token =
-          [](const std::string& token) {
-            return token == "abc" ? std::make_shared<const api::Caller>() : nullptr;
-          },
-      .is_public = ports::IsMonitoringRequest};
+  static const access::CallerTable kCallers(
+      {.clients = {{{1}, {.name = "c", .token_hash = chain::Sha256("abc")}}}}, {},
+      access::Startup::kDone, 1);
+  const ports::Authenticator tokens{.find_caller =
+                                        [](const net::http::Request& asked) {
+                                          return ports::CallerForToken(kCallers, asked.token);
+                                        },
+                                    .is_public = ports::IsMonitoringRequest};
   std::shared_ptr<const api::Caller> caller;
   (void)ports::ScreenRequest(request, realm, tokens, &caller);
   (void)ports::CheckParameters(request, {"a", "revision"});
   (void)ports::ParseConditions(request, "key");
-  request.peer = std::make_shared<net::http::Peer>(net::http::Peer{.name = "c", .name_count = 1});
-  (void)ports::CertifiedName(request);
+  request.peer = std::make_shared<net::http::Peer>(net::http::Peer{{request.path, {}}});
+  (void)ports::CallerForCertificate(kCallers, request);
 }
 
 /// An HTTP/1.1 connection whose requests hold the JSON of an etcd client.
@@ -552,7 +579,7 @@ std::vector<std::string> HttpSamples(std::uint64_t seed) {
       "2;c=d\r\n{}\r\n0\r\nE: f\r\n\r\nHEAD / HTTP/1.0\r\n\r\n"};
 }
 
-constexpr std::array<Target, 23> kTargets = {{
+constexpr std::array<Target, 24> kTargets = {{
     {"calls", Calls, CallSamples},
     {"replies", Replies, ReplySamples},
     {"peer-messages", PeerMessages, PeerSamples},
@@ -560,6 +587,7 @@ constexpr std::array<Target, 23> kTargets = {{
     {"curve", Curve, CurveSamples},
     {"blocks", Blocks, BlockSamples},
     {"transactions", Transactions, TransactionSamples},
+    {"users", UserChanges, UserChangeSamples},
     {"proofs", Proofs, ProofSamples},
     {"backups", Backups, BackupSamples},
     {"exports", Exports, ExportSamples},

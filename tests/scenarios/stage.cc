@@ -40,7 +40,7 @@ void Stage::Start(NodeId id) {
   }
   replica::Options options = replica::DefaultOptions(id, node.disk.incarnation(), founders_, id);
   options.was_member = id > options_.nodes;
-  options.floor = options_.version;
+  options.floor = options.max_forming_version = options_.version;
   // The stage jumps in time: long silences must not teach a node to be more patient.
   options.timing.patience = options.timing.silence;
   options.recent_blocks = options_.recent_blocks;

@@ -24,6 +24,7 @@
 #include "sim/readiness.h"
 #include "sim/real_client.h"
 #include "sim/restores.h"
+#include "sim/revocations.h"
 #include "sim/tenant.h"
 #include "sim/upgrades.h"
 #include "sim/world.h"
@@ -363,6 +364,9 @@ Report Run(const Plan& plan, std::ostream* trace) {
   report.faults = plan.faults.size();
   report.leader_changes = world.leader_changes();
   report.situations = world.situations();
+  if (!report.failure) {
+    report.failure = CheckRevocations(plan.seed, &report.situations, trace);
+  }
   for (const auto& client : clients) {
     report.acknowledged += client->acknowledged();
     report.given_up += client->given_up();

@@ -39,6 +39,9 @@ class CarelessClient {
   void Alter(api::LeaseCall* lease);
   void Alter(api::ManageCall* manage);
   void Alter(api::HeadCall* head);
+  void Alter(api::UsersCall* call) {
+    call->user = random_.Chance(0.5) ? std::optional("") : std::nullopt;
+  }
   // The simulator does not run src/node, which reads the arguments of these calls.
   void Alter(api::Hello* /*call*/) {}
   void Alter(api::StatusCall* /*call*/) {}

@@ -23,12 +23,14 @@ namespace cairn::sim {
 /// its version only on an admin's order.
 enum class Release : std::uint8_t {
   kVersion4,  ///< Like 0.4.0, it supports cluster version 4.
-  kPrevious,  ///< Like 0.6.0, it supports cluster version 5.
+  kPrevious,  ///< Like 0.7.0, it supports cluster version 5.
   kPresent,
 };
 
 [[nodiscard]] inline ClusterVersion SupportedBy(Release release) {
-  return release == Release::kVersion4 ? kFourthVersion : kNewestVersion;
+  return release == Release::kVersion4   ? kFourthVersion
+         : release == Release::kPrevious ? kFifthVersion
+                                         : kNewestVersion;
 }
 
 class Process;

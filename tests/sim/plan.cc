@@ -16,7 +16,7 @@ constexpr std::uint64_t kPlansAHardship = 16;
 ClusterVersion AnyOldVersion(Random& random) {
   return random.Chance(0.5)
              ? kFirstVersion
-             : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
+             : static_cast<ClusterVersion>(random.Between(kSecondVersion, kFloorVersion - 1));
 }
 
 Release AnyOldRelease(Random& random) {

@@ -92,7 +92,7 @@ TEST(RejoiningTest, AnUpgradeRightAfterTheLastRestartIsNotRefusedAsTooOld) {
     for (int tries = 0; tries < 20 && (!*answer || (*answer)->code == Code::kUnavailable);
          ++tries) {
       answer->reset();
-      ASSERT_TRUE(s.world.Upgrade(s.Except({last}).front(), kNewestVersion, 0,
+      ASSERT_TRUE(s.world.Upgrade(s.Except({last}).front(), kFifthVersion, 0,
                                   [answer](const api::Answer& given) { *answer = given; }));
       ASSERT_TRUE(s.world.RunUntil([&] { return answer->has_value(); }, 5 * kSecond));
       s.world.RunFor(20'000);

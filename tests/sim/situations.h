@@ -147,6 +147,7 @@ enum class Situation : std::uint8_t {
   kRestoredWithOtherMembers,
   kTooManyUnappliedBlocks,
   kChokedLeaderReplaced,
+  kCallUnderARevokedRight,
   kCount,
 };
 
@@ -290,6 +291,7 @@ inline constexpr std::array<const char*, static_cast<std::size_t>(Situation::kCo
         "cluster restored or recovered with other members",
         "too many blocks waited for the state's writer",
         "leader replaced because its blocks did not arrive",
+        "user called a node that had not applied its revocation",
 };
 
 class Situations {
@@ -303,6 +305,12 @@ class Situations {
       counts_[i] += other.counts_[i];
       runs_[i] += other.runs_[i];
     }
+  }
+  /// Takes over one situation from another world of the same run.
+  void Add(const Situations& other, Situation situation) {
+    const auto index = static_cast<std::size_t>(situation);
+    counts_[index] += other.counts_[index];
+    runs_[index] = other.runs_[index];
   }
   /// The number of runs in which it occurred.
   [[nodiscard]] std::uint64_t runs(std::size_t index) const { return runs_[index]; }

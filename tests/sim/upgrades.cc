@@ -104,8 +104,8 @@ void TryUpgrade(World* world, std::uint64_t dice) {
   }
   const ClusterVersion version =
       random.Chance(0.65)
-          ? kNewestVersion
-          : static_cast<ClusterVersion>(random.Between(kSecondVersion, kNewestVersion - 1));
+          ? static_cast<ClusterVersion>(random.Between(kFloorVersion, kNewestVersion))
+          : static_cast<ClusterVersion>(random.Between(kSecondVersion, kFloorVersion - 1));
   if (random.Chance(0.6)) {
     const Release release = random.Chance(0.5) ? Release::kPresent : Release::kPrevious;
     for (const NodeId id : world->ids()) {

@@ -6,6 +6,7 @@
 #include "api/readiness.h"
 #include "base/common/limits.h"
 #include "core/chain/block_format.h"
+#include "core/engine/authorize.h"
 #include "sim/process.h"
 
 namespace cairn::sim {
@@ -137,6 +138,7 @@ void World::Start(NodeId id) {
   options.max_unapplied_bytes = options_.max_unapplied_bytes;
   options.supported_version = SupportedBy(node.release);
   options.floor = node.release == Release::kPresent ? kFloorVersion : options_.old_version;
+  options.max_forming_version = node.release == Release::kPresent ? kNewestVersion : kFirstVersion;
   options.checkpoint_bytes = options_.checkpoint_bytes;
   options.base_move_timeout = options_.base_patience;
   options.comparison_interval = options_.comparison_interval;
@@ -150,6 +152,7 @@ void World::Start(NodeId id) {
   recovered.is_rebuilt = std::exchange(node.is_quarantined, false);
   node.replica = std::make_unique<replica::Replica>(options, recovered, node.machine.get(), now_);
   node.replica->SetLacksClusterKey(node.lacks_cluster_key);
+  node.replica->SetFileAccess(options_.file_access);
   node.process = std::make_shared<Process>(this, id);
   node.replica->transfer().SetLiveBytes(options_.live_bytes);
   node.room = replica::DiskSpace::kAvailable;
@@ -391,7 +394,13 @@ bool World::Call(NodeId id, engine::InboundCall call, OnReply on_reply) {
     Note(Situation::kWatchLaggedWithoutIndex);
   }
   call.address = process->door().Open(std::move(on_reply));
-  auto take = [this, id, process, waiting = std::move(call)](replica::Replica&) mutable {
+  auto take = [this, id, process, waiting = std::move(call)](replica::Replica& replica) mutable {
+    if (const Status allowed = waiting.caller == nullptr
+                                   ? Status::Ok()
+                                   : engine::Authorize(*replica.callers(), &waiting);
+        !allowed.ok()) {
+      return process->door().Reply(waiting.address, api::AnswerFromStatus(allowed));
+    }
     for (api::CallBody& body :
          neighbour_ ? neighbour_(id, waiting.body) : std::vector<api::CallBody>()) {
       process->calls().HandleCall({process->door().Open([](const auto&) {}), std::move(body)});

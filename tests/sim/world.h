@@ -69,7 +69,8 @@ struct WorldOptions {
   Micros stuck_after = 10 * kSecond;   ///< See paxos::Timing::stuck.
   std::uint64_t live_bytes = 1 << 20;  ///< What each replica is told, whatever its state holds.
   Labour labour;
-  std::ostream* trace = nullptr;  ///< Gets one line for each event, if set.
+  access::FileAccess file_access = {};  ///< If it has clients, only they and users may write.
+  std::ostream* trace = nullptr;        ///< Gets one line for each event, if set.
 };
 
 class World {

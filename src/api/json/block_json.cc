@@ -11,6 +11,7 @@
 #include "api/lease.h"
 #include "api/operation.h"
 #include "api/transaction_format.h"
+#include "api/user_format.h"
 #include "base/common/coding.h"
 #include "base/common/version.h"
 #include "base/text/text.h"
@@ -52,6 +53,9 @@ text::Json ValueJson(const Request& request) {
   if (const auto first = api::DecodeCompaction(request.value);
       request.op == Op::kCompact && first) {
     return {{"revision", *first}};
+  }
+  if (request.op == Op::kAuth) {
+    return {{"change", api::DescribeUserEdits(request.value)}};
   }
   if (const std::optional<ClusterVersion> version = ParseVersionRequest(request)) {
     return {{"cluster_version", *version}};

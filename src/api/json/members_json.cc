@@ -25,6 +25,7 @@ text::Json MemberAddressJson(const MemberAddress& address) {
 text::Json MemberJson(const Member& member) {
   text::Json json;
   json["id"] = member.id;
+  json["name"] = member.name();
   json["role"] = std::string(MemberRoleName(member.role));
   json["admitted"] = member.added_slot;
   json["incarnation"] = member.incarnation == 0 ? text::Json(nullptr)

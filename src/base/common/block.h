@@ -12,7 +12,7 @@
 namespace cairn {
 
 /// What a request does. Numbers are part of the chain's format: never change or reuse one.
-/// Room is left: 7-15 for operations of clients (redaction), 16-31 for those of the cluster.
+/// Room is left: 8-15 for operations of clients (redaction), 16-31 for those of the cluster.
 enum class Op : std::uint8_t {
   kHidden = 0,  ///< In no chain: what a client may not see (chain::Mask).
   kPut = 1,
@@ -21,6 +21,7 @@ enum class Op : std::uint8_t {
   kLease = 4,        ///< Grants a lease (api/lease.h). No key.
   kRevoke = 5,       ///< Ends a lease. Client 0: the leader found that nobody kept it alive.
   kCompact = 6,      ///< Ends reads below a revision (api/compaction.h). No key.
+  kAuth = 7,         ///< Changes users and roles (api/user_format.h). No key.
   kGenesis = 16,     ///< Slot 0 only; the value holds the cluster's parameters.
   kForm = 17,        ///< Slot 1 only; the value names every node's incarnation (R7).
   kReadmit = 18,     ///< The value names the new incarnation of a node that lost its memory (R7).

@@ -1,6 +1,7 @@
 #include "base/common/members.h"
 
 #include <algorithm>
+#include <cctype>
 #include <span>
 #include <utility>
 
@@ -19,10 +20,13 @@ void WriteMember(const Member& member, Writer* to) {
   w.U32(member.id).U8(static_cast<std::uint8_t>(member.role)).U64(member.incarnation);
   w.U64(member.added_slot).Raw(ViewOf(address.key)).String(address.host);
   w.U16(address.client_port).U16(address.peer_port).U16(address.http_port).U16(address.etcd_port);
+  if (!address.name.empty()) {
+    w.String(address.name);
+  }
   to->String(w.bytes());
 }
 
-/// Ignores any bytes that follow the ports in an entry.
+/// Ignores any bytes that follow the name in an entry.
 std::optional<Member> ReadMember(Reader* from) {
   Reader r(from->String());
   Member member;
@@ -37,9 +41,10 @@ std::optional<Member> ReadMember(Reader* from) {
   address.peer_port = r.U16();
   address.http_port = r.U16();
   address.etcd_port = r.U16();
-  const bool is_valid = r.ok() && member.id != 0 && member.id <= kMaxNodes &&
-                        member.role >= MemberRole::kVoter && member.role <= MemberRole::kJoining &&
-                        address.host.size() <= kMaxHostBytes;
+  address.name = r.left() > 0 ? r.String() : "";
+  const bool is_valid = r.ok() && address.name.size() <= kMaxMemberNameBytes && member.id != 0 &&
+                        member.id <= kMaxNodes && member.role >= MemberRole::kVoter &&
+                        member.role <= MemberRole::kJoining && address.host.size() <= kMaxHostBytes;
   return is_valid ? std::optional(std::move(member)) : std::nullopt;
 }
 
@@ -212,6 +217,14 @@ const FormerMember* Members::FindRemoval(NodeId id) const {
   return Find(id) == nullptr ? LastRemoval(former, matches) : nullptr;
 }
 
+bool Members::IsReserved(NodeId id) const {
+  const Member* const member = Find(id);
+  return member != nullptr && !member->is_voter() && member->address.key == LinkKey{} &&
+         std::ranges::none_of(entries, [](const Member& each) {
+           return each.is_voter() && each.address.key == LinkKey{};
+         });
+}
+
 bool Members::IsRetiredKey(const LinkKey& key) const {
   const auto has_key = [&key](const Member& member) { return member.address.key == key; };
   const FormerMember* const leaving = LeavingVoter();
@@ -226,6 +239,19 @@ bool Members::HasOriginalEntry(NodeId id) const {
   // A full list may have dropped the change.
   return member != nullptr && member->added_slot == 0 && former.size() < kMaxFormerMembers &&
          std::ranges::none_of(former, matches);
+}
+
+Status CheckMemberName(std::string_view name, NodeId id) {
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_';
+  };
+  return !name.empty() && name.size() <= kMaxMemberNameBytes &&
+                 std::ranges::all_of(name, is_allowed) &&
+                 (!IsNodeName(name) || name == Member{.id = id}.name())
+             ? Status::Ok()
+             : Status::Usage(
+                   "the name of a node must have 1 to 64 letters, digits, '.', '-' and '_', and "
+                   "can't be the default name of another node");
 }
 
 Members InitialMembers(const std::vector<NodeId>& nodes) {

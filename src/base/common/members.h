@@ -5,7 +5,7 @@
 //   kMembers   u8 1 | u64 slot of the previous kMembers, or 0 | u8 count | entries, ids ascending
 //   entry      u32 length | u32 node | u8 role | u64 incarnation (0 unless a voter) |
 //              u64 slot that added it | 32 link key (zeros: none) | string host |
-//              u16 client, peer, HTTP and etcd port
+//              u16 client, peer, HTTP and etcd port | string name, unless it is empty
 //
 // A record always holds the whole table. The first record follows a kVersion of 4 or more in the
 // same block. Until then, the members are the voters listed in kForm, and have no addresses.
@@ -30,6 +30,7 @@
 namespace cairn {
 
 inline constexpr std::size_t kMaxHostBytes = 255;
+inline constexpr std::size_t kMaxMemberNameBytes = 64;
 /// The number of former members that a table remembers.
 inline constexpr std::size_t kMaxFormerMembers = 32;
 
@@ -52,6 +53,7 @@ struct MemberAddress {
   std::uint16_t http_port = 0;  ///< 0 if disabled.
   std::uint16_t etcd_port = 0;  ///< 0 if disabled.
   LinkKey key = {};
+  std::string name = {};  ///< For people and etcd's clients; empty means nodeN. Needs version 6.
 
   friend bool operator==(const MemberAddress&, const MemberAddress&) = default;
 };
@@ -65,6 +67,9 @@ struct Member {
   MemberAddress address = {};
 
   [[nodiscard]] bool is_voter() const { return role == MemberRole::kVoter; }
+  [[nodiscard]] std::string name() const {
+    return address.name.empty() ? "node" + std::to_string(id) : address.name;
+  }
   /// Returns true if the member is a voter with the given incarnation.
   [[nodiscard]] bool VotesAs(Incarnation node_incarnation) const {
     return is_voter() && (incarnation == 0 || incarnation == node_incarnation);
@@ -104,6 +109,9 @@ struct Members {
   [[nodiscard]] const FormerMember* FindRemoval(NodeId id, Incarnation incarnation) const;
   /// Returns the last removal of the node, or null if none is known or the id was reused.
   [[nodiscard]] const FormerMember* FindRemoval(NodeId id) const;
+  /// Returns true if the node has no vote and no key, although all voters have keys. etcd's API
+  /// reserves such an entry, and `cairn member add` completes it.
+  [[nodiscard]] bool IsReserved(NodeId id) const;
   /// Returns true if a former member had the key, and no member or leaving voter has it.
   [[nodiscard]] bool IsRetiredKey(const LinkKey& key) const;
   /// Returns true if the node is known to have kept its address and key since the first table.
@@ -111,6 +119,14 @@ struct Members {
 
   friend bool operator==(const Members&, const Members&) = default;
 };
+
+/// Returns true for node1 to node9, the names reserved for the keys and certificates of nodes.
+[[nodiscard]] inline bool IsNodeName(std::string_view name) {
+  return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
+}
+/// Returns kUsage unless the name has 1 to 64 letters, digits, '.', '-' and '_', and is not the
+/// default name of another node than `id`.
+[[nodiscard]] Status CheckMemberName(std::string_view name, NodeId id);
 
 /// Returns the table before block 1, in which the genesis nodes vote with any incarnation.
 [[nodiscard]] Members InitialMembers(const std::vector<NodeId>& nodes);

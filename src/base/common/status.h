@@ -41,6 +41,14 @@ enum class Reason : std::uint8_t {
   kKeyExists = 5,       ///< kDenied: the client may create the key, but the key exists.
   /// kUnavailable: a fault has refused the call, so a port does not retry it.
   kInjectedFault = 6,
+  // A call about users and roles (api/users.h) has failed.
+  kNoUser = 7,
+  kNoRole = 8,
+  kUserExists = 9,
+  kRoleExists = 10,
+  kRoleNotGranted = 11,
+  kNoGrant = 12,
+  kInvalidUserChange = 13,  ///< kUsage: it would remove `root`, or its range is invalid.
 };
 
 /// "ok", "other", "usage", "not_found", "condition_failed", "unavailable", "unknown_outcome",

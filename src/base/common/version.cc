@@ -5,6 +5,7 @@
 
 #include "base/common/coding.h"
 #include "base/common/limits.h"
+#include "base/common/members.h"
 #include "base/common/retention.h"
 #include "base/common/signers.h"
 
@@ -12,6 +13,13 @@ namespace cairn {
 namespace {
 
 constexpr std::uint8_t kVersionRecordFormat = 1;
+
+bool NamesMembers(const Request& request) {
+  const std::optional<MembersRecord> record = ParseMembersRequest(request);
+  return record && std::ranges::any_of(record->entries, [](const Member& member) {
+           return !member.address.name.empty();
+         });
+}
 
 }  // namespace
 
@@ -54,6 +62,9 @@ std::optional<Revision> ParseSkipRequest(const Request& request, Slot* blocks_in
 ClusterVersion RequiredVersion(const Request& request) {
   if (request.op == Op::kVersion) {
     return std::max(kSecondVersion, ParseVersionRequest(request).value_or(kSecondVersion));
+  }
+  if (request.op == Op::kAuth || (request.op == Op::kMembers && NamesMembers(request))) {
+    return kSixthVersion;
   }
   if (request.op == Op::kMembers || IsRegroupRequest(request)) {
     return kFourthVersion;

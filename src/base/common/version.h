@@ -27,11 +27,13 @@ inline constexpr ClusterVersion kFourthVersion = 4;
 /// Changes only the data directory: the ledger's head has its own column family, and the state
 /// stores each large value in a separate row.
 inline constexpr ClusterVersion kFifthVersion = 5;
-/// New clusters start at this version, and a leader raises an older cluster to it automatically.
+/// Adds users (api/users.h), the names of members, and members that are reserved without a key.
+inline constexpr ClusterVersion kSixthVersion = 6;
+/// A leader raises an older cluster to this version automatically.
 /// The previous release must support it, so that nodes can be downgraded to that release.
 inline constexpr ClusterVersion kFloorVersion = kFifthVersion;
-/// The highest version that this release supports.
-inline constexpr ClusterVersion kNewestVersion = kFifthVersion;
+/// The highest version that this release supports. New clusters start at it if all nodes can.
+inline constexpr ClusterVersion kNewestVersion = kSixthVersion;
 
 [[nodiscard]] Request MakeVersionRequest(ClusterVersion version, const Author& author = {});
 /// Returns nullopt unless the request is a well-formed kVersion. May exceed kNewestVersion.

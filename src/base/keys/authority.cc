@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <utility>
@@ -180,6 +181,31 @@ std::vector<std::string> CertificateHosts(const X509* certificate) {
 }
 
 Authority::Authority(std::shared_ptr<const Signer> signer) : signer_(std::move(signer)) {}
+
+CertificateIdentity IdentityOf(const X509* certificate) {
+  CertificateIdentity identity;
+  unsigned char* key = nullptr;
+  const int key_size = ::i2d_X509_PUBKEY(::X509_get_X509_PUBKEY(certificate), &key);
+  CheckOpenSsl(key_size > 0 && ::EVP_Digest(key, key_size, identity.key_hash.bytes.data(), nullptr,
+                                            ::EVP_sha256(), nullptr) == 1);
+  OPENSSL_free(key);
+  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
+  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at >= 0 && ::X509_NAME_get_index_by_NID(subject, NID_commonName, at) < 0) {
+    unsigned char* name = nullptr;
+    const int size = ::ASN1_STRING_to_UTF8(
+        &name, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+    identity.common_name.emplace(name, name + std::max(size, 0));
+    OPENSSL_free(name);
+  }
+  return identity;
+}
+
+std::optional<CertificateIdentity> IdentityOf(const std::string& pem) {
+  const Owned<X509> certificate = ParseCertificate(pem);
+  ::ERR_clear_error();
+  return certificate ? std::optional(IdentityOf(certificate.get())) : std::nullopt;
+}
 
 CertifiedKey Authority::Create(const std::string& name, Validity validity) {
   const Owned<EVP_PKEY> key = NewCurveKey();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/common/status.h"
+#include "base/common/types.h"
 
 struct x509_st;
 
@@ -37,6 +38,14 @@ struct CertifiedKey {
 [[nodiscard]] std::string NormalizeCertificateHost(const std::string& host);
 /// Returns the DNS names and IP addresses for which an OpenSSL certificate is valid.
 [[nodiscard]] std::vector<std::string> CertificateHosts(const x509_st* certificate);
+
+struct CertificateIdentity {
+  std::optional<std::string> common_name;  ///< Any bytes; set only if there is exactly one.
+  Hash key_hash;                           ///< SHA-256 of the DER SubjectPublicKeyInfo.
+};
+[[nodiscard]] CertificateIdentity IdentityOf(const x509_st* certificate);
+/// Reads the first certificate in the PEM text; nullopt if there is none.
+[[nodiscard]] std::optional<CertificateIdentity> IdentityOf(const std::string& pem);
 
 class Authority {
  public:

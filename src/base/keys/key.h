@@ -53,9 +53,4 @@ struct LinkKeys {
 /// Returns the first 16 bytes of the key, which identify its holder in the chain.
 [[nodiscard]] Author AuthorOf(const PublicKey& key);
 
-/// Returns true for node1 to node9, the names reserved for the keys and certificates of nodes.
-[[nodiscard]] inline bool IsNodeName(std::string_view name) {
-  return name.size() == 5 && name.starts_with("node") && name.back() >= '1' && name.back() <= '9';
-}
-
 }  // namespace cairn::keys

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "base/common/printable.h"
-#include "base/keys/key.h"
+#include "base/keys/key_file.h"
 
 namespace cairn::keys {
 namespace {
@@ -20,31 +20,39 @@ void ApplyLoginCipher(const Hash& password_hash, std::string* text) {
   crypto_stream_xor(bytes, bytes, text->size(), nonce.data(), key.data());
 }
 
+std::optional<std::string> DecodeTokenHex(std::string_view hex) {
+  std::string bytes(hex.size() / 2, '\0');
+  return sodium_hex2bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), hex.data(),
+                        hex.size(), nullptr, nullptr, nullptr) == 0
+             ? std::optional(bytes)
+             : std::nullopt;
+}
+
 }  // namespace
 
 std::string MakeLoginToken(std::string_view name, std::string_view password,
                            const Hash& password_hash) {
   std::string cipher(password);
   ApplyLoginCipher(password_hash, &cipher);
-  return std::string(name) + "." + HexEncode(cipher);
+  // Clients send the token in a header, which can't hold every name.
+  return (CheckName(name).ok() ? std::string(name) : "=" + HexEncode(name)) + "." +
+         HexEncode(cipher);
 }
 
 std::optional<std::string> DecryptLoginToken(
     std::string_view token,
     const std::function<std::optional<Hash>(std::string_view name)>& find_hash) {
   const std::size_t dot = token.rfind('.');
-  const std::optional<Hash> hash =
-      dot == std::string_view::npos ? std::nullopt : find_hash(token.substr(0, dot));
-  if (!hash) {
+  const std::string_view name = token.substr(0, dot);
+  const std::optional<Hash> hash = dot == std::string_view::npos ? std::nullopt
+                                   : name.starts_with('=')
+                                       ? find_hash(DecodeTokenHex(name.substr(1)).value_or(""))
+                                       : find_hash(name);
+  std::optional<std::string> password = hash ? DecodeTokenHex(token.substr(dot + 1)) : std::nullopt;
+  if (!password) {
     return std::nullopt;
   }
-  const std::string_view hex = token.substr(dot + 1);
-  std::string password(hex.size() / 2, '\0');
-  if (sodium_hex2bin(reinterpret_cast<unsigned char*>(password.data()), password.size(), hex.data(),
-                     hex.size(), nullptr, nullptr, nullptr) != 0) {
-    return std::nullopt;
-  }
-  ApplyLoginCipher(*hash, &password);
+  ApplyLoginCipher(*hash, &*password);
   return password;
 }
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "api/permission.h"
+#include "api/caller.h"
 #include "base/common/types.h"
 #include "cli/common/command.h"
 #include "cli/common/streams.h"
@@ -22,8 +22,8 @@ void AddImport(CLI::App* parent, int* exit_code, const Streams& streams);
 /// `cairn restore FILE… --out DIR`: creates the data directories of a whole cluster from a backup
 /// (offline/new_cluster.h). It needs no running node and changes no existing file.
 void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams);
-/// Adds the option --bump-revision, which `restore` and `recover` share.
-void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump);
+/// Adds the options that `restore` and `recover` share.
+void AddRebuildOptions(CLI::App* app, std::optional<Revision>* bump, bool* accepts_old_users);
 
 /// `cairn keys`: creates, shows and reloads the keys of nodes and clients (base/keys/key_file.h).
 void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams streams);
@@ -32,7 +32,8 @@ void AddKeys(CLI::App* parent, GlobalOptions* global, int* exit_code, Streams st
 /// (config/issue_certificates.h).
 void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams);
 /// Adds the options that fill the prefix lists in `limits`. Each requires the option `client`.
-void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client);
+void AddPrefixOptions(CLI::App* app, api::FileClient* limits, CLI::Option* client,
+                      const std::string& subject = "a new client");
 
 /// `cairn status` shows the nodes; `cairn chain` prints the blocks of one node.
 void AddStatusAndChain(CLI::App* app, const std::shared_ptr<Context>& context);
@@ -45,6 +46,9 @@ void AddFaults(CLI::App* app, const std::shared_ptr<Context>& context);
 
 /// `cairn member`: the subcommands that list and change the members and their roles.
 void AddMemberCommands(CLI::App* app, const std::shared_ptr<Context>& context);
+
+/// `cairn user`: the subcommands that manage the users in the replicated state.
+void AddUserCommands(CLI::App* app, const std::shared_ptr<Context>& context);
 
 /// `cairn retain` sets which blocks the cluster keeps; `cairn prune` deletes old blocks at once.
 void AddRetentionCommands(CLI::App* app, const std::shared_ptr<Context>& context);

@@ -161,11 +161,12 @@ Status MakeCertificates(const CertificateArgs& args, const Streams& streams) {
 
 }  // namespace
 
-void AddPrefixOptions(CLI::App* app, api::Caller* limits, CLI::Option* client) {
+void AddPrefixOptions(CLI::App* app, api::FileClient* limits, CLI::Option* client,
+                      const std::string& subject) {
   const auto add = [&](const char* name, std::vector<std::string>& list,
                        const std::string& permission) {
     app->add_option(name, list,
-                    "a new client may " + permission + " keys under this prefix; repeatable")
+                    subject + " may " + permission + " keys under this prefix; repeatable")
         ->type_name("PREFIX")
         ->allow_extra_args(false)
         ->needs(client);

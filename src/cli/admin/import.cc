@@ -31,7 +31,7 @@ struct ImportArgs {
   std::string config;
   std::string out;
   std::optional<Revision> bump;
-  ClusterVersion version = kFloorVersion;
+  ClusterVersion version = kNewestVersion;
   bool may_lack_checksum = false;
   bool json = false;
 };
@@ -41,9 +41,9 @@ using Remarks = std::optional<offline::SnapshotRemarks>;
 /// Sets `remarks` if the file is an etcd snapshot.
 Result<offline::ImportResult> ImportFile(const ImportArgs& args, const config::Cluster& cluster,
                                          const Streams& streams, Remarks* remarks) {
-  if (args.version < kFloorVersion) {
+  if (args.version < kNewestVersion) {
     *streams.err << "cairn import: --cluster-version has no effect; the new cluster has version "
-                 << kFloorVersion << "\n";
+                 << kNewestVersion << "\n";
   }
   system::ProgressLine progress_bar(system::ProgressLine::Terminal());
   const auto on_invalid = [&](const std::string& message) {
@@ -61,10 +61,15 @@ Result<offline::ImportResult> ImportFile(const ImportArgs& args, const config::C
       out_status.ok() ? offline::OpenImportInput(args.file, args.may_lack_checksum, progress)
                       : out_status;
   CAIRN_RETURN_IF_ERROR(input.status());
-  Result<offline::ImportResult> result =
-      offline::Import(input->source.get(),
-                      {args.out, config::ParametersOf(cluster), config::ToMemberEntries(cluster),
-                       system::WallNow, on_invalid, progress, args.bump});
+  std::vector<api::FileClient> file_clients;
+  file_clients.reserve(cluster.clients.size());
+  for (const config::Client& client : cluster.clients) {
+    file_clients.push_back(client.caller);
+  }
+  Result<offline::ImportResult> result = offline::Import(
+      input->source.get(), {args.out, config::ParametersOf(cluster),
+                            config::ToMemberEntries(cluster), system::WallNow, on_invalid, progress,
+                            args.bump, file_clients, !cluster.nodes.front().tls.client_ca.empty()});
   *remarks = input->remarks != nullptr ? Remarks(*input->remarks) : std::nullopt;
   return result;
 }
@@ -82,29 +87,24 @@ std::string NameSampleText(const offline::NameSample& sample) {
   return text::JoinWords(items);
 }
 
-text::Json NameSampleJson(const offline::NameSample& sample) {
+text::Json NamesJson(const std::vector<std::string>& names) {
   text::Json list = text::Json::array();
-  for (const std::string& name : sample.names) {
+  for (const std::string& name : names) {
     list.push_back(text::BytesToJson(name));
   }
   return list;
 }
 
-std::string RemarksText(const offline::SnapshotRemarks& remarks) {
+std::string RemarksText(const offline::SnapshotRemarks& remarks,
+                        const offline::ImportedUsers& users) {
   std::string text;
   if (!remarks.has_both_metas) {
     text +=
         "note: one of the file's two meta pages is damaged. As etcd does, the import has used the "
         "other one, which may lack the last writes.\n";
   }
-  if (remarks.users.count > 0) {
-    text += "note: these users of etcd are left out: " + NameSampleText(remarks.users) + "\n";
-  }
-  if (remarks.roles.count > 0) {
-    text += "note: these roles of etcd are left out: " + NameSampleText(remarks.roles) + "\n";
-  }
-  if (remarks.users.count + remarks.roles.count > 0) {
-    text += "note: in cairn, each client has a [[client]] table in the cluster file\n";
+  for (const std::string& note : users.notes) {
+    text += "note: " + note + "\n";
   }
   if (remarks.orphans.count > 0) {
     text +=
@@ -122,6 +122,8 @@ text::Json ImportResultJson(const offline::ImportResult& result, const config::C
                      {"cluster", cluster.name},
                      {"keys", result.counts.keys},
                      {"leases", result.counts.leases},
+                     {"users", result.users.users.users.size()},
+                     {"roles", result.users.users.roles.size()},
                      {"revision", result.counts.revision},
                      {"new_revision", result.new_revision},
                      {"digest", result.digest.Hex()},
@@ -129,9 +131,10 @@ text::Json ImportResultJson(const offline::ImportResult& result, const config::C
                      {"nodes", offline::DirectoriesJson(result.directories)}};
   if (remarks) {
     json["snapshot"] = {{"checksum", remarks->has_checksum},
-                        {"users_left_out", NameSampleJson(remarks->users)},
-                        {"roles_left_out", NameSampleJson(remarks->roles)},
-                        {"keys_without_their_lease", NameSampleJson(remarks->orphans)}};
+                        {"users_left_out", NamesJson(result.users.users_left_out)},
+                        {"roles_left_out", NamesJson(result.users.roles_left_out)},
+                        {"passwords_left_out", NamesJson(result.users.passwords_left_out)},
+                        {"keys_without_their_lease", NamesJson(remarks->orphans.names)}};
   }
   return json;
 }
@@ -143,6 +146,11 @@ std::string ImportResultText(const offline::ImportResult& result, const config::
       "its cluster key is new, so keep it: {}\n",
       text::Plural(counts.keys, "key"), text::Plural(counts.leases, "lease"), counts.revision,
       text::Quote(cluster.name), result.cluster_key);
+  if (const api::Users& users = result.users.users; users.revision != 0) {
+    text += fmt::format("imported {} and {}, with their passwords\n",
+                        text::Plural(users.users.size(), "user"),
+                        text::Plural(users.roles.size(), "role"));
+  }
   if (!cluster.cluster_key.empty()) {
     text += "the cluster file names another key; replace it there, or no proof will verify\n";
   }
@@ -153,6 +161,11 @@ std::string ImportResultText(const offline::ImportResult& result, const config::
       "- Older versions are not imported: a read or a watch before revision {} gets `compacted`.\n"
       "- Leases restart with their full TTL when the nodes start.\n",
       result.compacted);
+  if (result.users.users.revision != 0) {
+    text +=
+        "- Tokens of etcd are invalid, so clients log in again. A user who may not write all keys\n"
+        "  can't renew or revoke an imported lease, and must grant a new one.\n";
+  }
   return text +
          (result.new_revision == counts.revision
               ? fmt::format(
@@ -178,7 +191,7 @@ int RunImport(const ImportArgs& args, const Streams& streams) {
     return ReportError(streams, args.json, "import", result.status());
   }
   if (remarks) {
-    *streams.err << RemarksText(*remarks);
+    *streams.err << RemarksText(*remarks, result->users);
   }
   *streams.out << (args.json
                        ? text::Dump(ImportResultJson(result.value(), cluster.value(), remarks)) +
@@ -214,7 +227,7 @@ void AddImport(CLI::App* parent, int* exit_code, const Streams& streams) {
       "accept an etcd file without a checksum, such as member/snap/db, which lacks the last "
       "writes after a crash");
   app->add_option("--cluster-version", args->version,
-                  "has no effect: the new cluster has version 5")
+                  "has no effect: the new cluster has the newest version")
       ->type_name("N")
       ->check(CLI::Range(kFourthVersion, kNewestVersion).description(""));
   app->add_flag("--json", args->json, "print one JSON object");

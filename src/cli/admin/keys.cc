@@ -31,7 +31,7 @@ struct KeysArgs {
   std::string config;
   std::string name;
   std::string role;  // If empty, a new client is a writer.
-  api::Caller limits;
+  api::FileClient limits;
   std::string file;
   bool add = false;
   bool json = false;
@@ -107,14 +107,14 @@ Status RunKeysNew(const KeysArgs& args, const Streams& streams) {
   *streams.err << "The key is in " << path << ". ";
   if (args.add) {
     *streams.err << added.value();
-    if (keys::IsNodeName(args.name)) {
+    if (IsNodeName(args.name)) {
       *streams.err << "Then install the key as keys/" << args.name
                    << ".key, restart the node, and run `cairn member update " << args.name.back()
                    << "`.\n";
     }
     return Status::Ok();
   }
-  if (keys::IsNodeName(args.name)) {
+  if (IsNodeName(args.name)) {
     *streams.err << "Node " << args.name.back() << " looks for it at keys/" << args.name
                  << ".key beside the cluster file. A node takes only the line `key` of this table, "
                     "into its [[node]] table:\n";

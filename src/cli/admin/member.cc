@@ -46,6 +46,8 @@ struct MemberArgs {
   bool learner = false;
   bool no_wait = false;
   std::string host = {};  ///< If set, the node's entry is written into the cluster file.
+  std::string name = {};
+  std::string public_key = {};
 };
 
 /// Checks that the file has the cluster key, without which the new node would try to form its own
@@ -71,26 +73,19 @@ Status CheckFileClusterKey(const config::Cluster& file, const client::Membership
                                  " has a different one: check its addresses, or correct its `key`");
 }
 
-Status CheckFileForJoin(client::Client* client) {
-  client::MembershipView membership;
-  const Status status = client::AwaitMembership(*client, &membership);
-  return status.ok() ? CheckFileClusterKey(client->cluster(), membership, false) : status;
-}
-
 Result<config::PlannedEntry> PlanEntryAtHost(client::Client* client,
                                              const client::MemberChangeRequest& request,
-                                             const std::string& host) {
-  client::MembershipView membership;
-  CAIRN_RETURN_IF_ERROR(client::AwaitMembership(*client, &membership));
+                                             const client::MembershipView& membership,
+                                             const config::WantedEntry& wanted) {
   CAIRN_RETURN_IF_ERROR(CheckFileClusterKey(client->cluster(), membership, true));
   const client::MemberState* const state = membership.Find(request.node);
   if (request.kind == MemberKind::kReplace && state != nullptr && state->connected &&
-      state->member.address.host != host) {
+      state->member.address.host != wanted.host) {
     return Status::Usage("node " + std::to_string(request.node) + " is still running at " +
                          state->member.address.host +
                          "; stop it first, or add the new machine under a free id");
   }
-  return config::PlanNodeEntry(client->cluster(), request.node, host);
+  return config::PlanNodeEntry(client->cluster(), request.node, wanted);
 }
 
 /// Deletes a key that was created for a rejected request. Returns advice if the key is older.
@@ -117,8 +112,27 @@ Result<client::MemberChangeRequest> BuildMemberRequest(client::Client* client, M
   if (kind == MemberKind::kPromote || kind == MemberKind::kRemove) {
     return request;
   }
-  if (!args.host.empty()) {
-    const Result<config::PlannedEntry> planned = PlanEntryAtHost(client, request, args.host);
+  client::MembershipView membership;
+  CAIRN_RETURN_IF_ERROR(
+      kind == MemberKind::kUpdate ? Status::Ok() : client::AwaitMembership(*client, &membership));
+  const config::NodeAddress* const listed = client->cluster().Find(request.node);
+  config::WantedEntry wanted{args.host, args.name, keys::ParsePublicKey(args.public_key)};
+  if (!args.public_key.empty() && !wanted.key) {
+    return Status::Usage("--public-key takes the key that `cairn keys show FILE` prints");
+  }
+  if (kind == MemberKind::kAdd && membership.table.IsReserved(request.node)) {
+    const Member& reserved = *membership.table.Find(request.node);
+    wanted.reserved = &reserved.address;
+    wanted.host = wanted.host.empty() && listed == nullptr ? reserved.address.host : wanted.host;
+    request.learner = reserved.role == MemberRole::kLearner;
+  }
+  if (wanted.host.empty() && listed != nullptr && (wanted.key || !wanted.name.empty())) {
+    wanted.host = listed->host;
+    wanted.key = wanted.key ? wanted.key : listed->key;
+  }
+  if (!wanted.host.empty()) {
+    const Result<config::PlannedEntry> planned =
+        PlanEntryAtHost(client, request, membership, wanted);
     CAIRN_RETURN_IF_ERROR(planned.status());
     *entry = planned.value();
     request.address = config::ToMember(planned->node).address;
@@ -130,7 +144,6 @@ Result<client::MemberChangeRequest> BuildMemberRequest(client::Client* client, M
     }
     return request;
   }
-  const config::NodeAddress* const listed = client->cluster().Find(request.node);
   if (listed == nullptr) {
     return Status::Usage("the address of node " + std::to_string(request.node) +
                          " comes from the cluster file: write a [[node]] table with id = " +
@@ -138,7 +151,9 @@ Result<client::MemberChangeRequest> BuildMemberRequest(client::Client* client, M
                          (kind == MemberKind::kUpdate ? "" : ", or pass --host HOST"));
   }
   request.address = config::ToMember(*listed).address;
-  CAIRN_RETURN_IF_ERROR(kind == MemberKind::kAdd ? CheckFileForJoin(client) : Status::Ok());
+  CAIRN_RETURN_IF_ERROR(kind == MemberKind::kAdd
+                            ? CheckFileClusterKey(client->cluster(), membership, false)
+                            : Status::Ok());
   return request;
 }
 
@@ -148,8 +163,11 @@ Status WritePlannedEntry(const config::Cluster& file, const config::PlannedEntry
   const config::NodeAddress& node = entry.node;
   Status status = config::WriteNodeEntry(file.path, node,
                                          file.cluster_key.empty() ? cluster_key : file.cluster_key);
-  const std::string key_file =
-      (entry.has_new_key ? "the new key " : "") + config::NodeKeyPath(file, node.id);
+  const std::string path = config::NodeKeyPath(file, node.id);
+  const Result<keys::KeyFile> local = keys::LoadKeyFile(path);
+  const std::string key_file = local.ok() && local->link.public_key == node.key
+                                   ? (entry.has_new_key ? "the new key " : "") + path
+                                   : "its key";
   if (status.ok()) {
     report("wrote node " + std::to_string(node.id) + " and the cluster key into " + file.path +
            (node.key ? "; its machine needs that file and " + key_file : ""));
@@ -171,19 +189,11 @@ std::vector<std::string> MemberAdvice(const client::MemberChangeRequest& request
         " with this file and an empty data directory, unless it is running: cairn server " + id +
         " --config " + file.path);
   }
-  if (needs_start) {
-    advice.emplace_back(
-        "copy this file to the other nodes, too, and run `cairn keys reload`: a new node gets "
-        "its vote only when every voter has loaded the file's `key`");
-  }
-  if (request.kind == MemberKind::kRemove && file.Find(request.node) != nullptr) {
-    advice.push_back(
-        "afterwards, give the nodes the file that `cairn member list --toml` prints, and run "
-        "`cairn keys reload`" +
-        (file.cluster_key.empty()
-             ? ". Do not just delete the entry of node " + id +
-                   ": a node that loses its directory also needs the cluster `key` to rejoin"
-             : ""));
+  if (request.kind == MemberKind::kRemove && file.has_keys() &&
+      file.Find(request.node) != nullptr) {
+    advice.push_back("if the key of node " + id +
+                     " may be stolen, also give all nodes the file that `cairn member list --toml` "
+                     "prints, because a node that loses its disk trusts its file");
   }
   return advice;
 }
@@ -321,6 +331,10 @@ void AddMemberChange(CLI::App* member, const std::shared_ptr<Context>& context,
                     "the node's machine; writes its entry and the cluster key into the cluster "
                     "file (default: the entry that the file has)")
         ->type_name("HOST");
+    app->add_option("--name", args->name, "the node's name in lists of members (default: nodeN)")
+        ->type_name("NAME");
+    app->add_option("--public-key", args->public_key, "use this key instead of creating one")
+        ->type_name("KEY");
   }
   if (change.waits_for_node) {
     app->add_flag("--no-wait", args->no_wait,

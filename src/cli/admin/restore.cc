@@ -37,6 +37,7 @@ struct RestoreArgs {
   std::optional<Revision> bump;
   TrustArgs trust;
   bool is_unsigned = false;
+  bool accepts_old_users = false;
   bool json = false;
 };
 
@@ -45,6 +46,7 @@ struct RestoreResult {
   std::string name;
   bool key_given = false;
   std::optional<Slot> unsigned_from = {};  ///< The first restored slot without a signature.
+  bool has_keys = false;                   ///< The cluster file has keys.
 };
 
 Result<offline::RestorePoint> ParseRestorePoint(const RestoreArgs& args) {
@@ -88,14 +90,14 @@ Result<RestoreResult> RestoreCluster(const RestoreArgs& args) {
   };
   Result<offline::NewCluster> new_cluster = offline::RebuildCluster(
       &old_chain, {args.out, config::ToMemberEntries(cluster.value()), point.value(),
-                   system::WallNow, progress, base_progress, args.bump});
+                   system::WallNow, progress, base_progress, args.bump, args.accepts_old_users});
   CAIRN_RETURN_IF_ERROR(new_cluster.status());
   const Slot signed_blocks = old_chain.summary().signed_blocks;
   const auto unsigned_from = signed_blocks < new_cluster->closing_block->slot()
                                  ? std::optional(signed_blocks)
                                  : std::nullopt;
   return RestoreResult{std::move(new_cluster).value(), cluster->name, !trusted.cluster_key.empty(),
-                       unsigned_from};
+                       unsigned_from, cluster->has_keys()};
 }
 
 std::string DescribeWrite(const char* label, const offline::WriteInBlock& write) {
@@ -138,7 +140,7 @@ std::string RestoreResultText(const RestoreResult& restored, bool has_point) {
       "node "
       "on it:\n\n";
   return text + offline::StartCommandsText(new_cluster.directories) + "\n" +
-         offline::ConsequencesText(new_cluster);
+         offline::ConsequencesText(new_cluster, restored.has_keys);
 }
 
 int RunRestore(const RestoreArgs& args, const Streams& streams) {
@@ -164,7 +166,9 @@ int RunRestore(const RestoreArgs& args, const Streams& streams) {
 
 }  // namespace
 
-void AddBumpRevision(CLI::App* app, std::optional<Revision>* bump) {
+void AddRebuildOptions(CLI::App* app, std::optional<Revision>* bump, bool* accepts_old_users) {
+  app->add_flag("--accept-old-users", *accepts_old_users,
+                "continue although later changes of users, such as revocations, are dropped");
   app->add_option("--bump-revision", *bump,
                   "add N to the old revision instead of using the clock; N must exceed the number "
                   "of lost writes")
@@ -196,7 +200,7 @@ void AddRestore(CLI::App* parent, int* exit_code, const Streams& streams) {
   app->add_option("--at-time", args->time, "restore up to this time, such as 2026-05-01T12:00:00Z")
       ->type_name("TIMESTAMP")
       ->excludes(slot, revision);
-  AddBumpRevision(app, &args->bump);
+  AddRebuildOptions(app, &args->bump, &args->accepts_old_users);
   AddTrustOptions(app, &args->trust);
   AddUnsignedFlag(app, &args->is_unsigned);
   app->add_flag("--json", args->json, "print one JSON object");

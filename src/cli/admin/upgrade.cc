@@ -68,6 +68,20 @@ client::OperationResult RequestUpgrade(client::Client* client, ClusterVersion ve
              : probe;
 }
 
+void WarnAboutBackupRights(const Invocation& command) {
+  std::vector<std::string> names;
+  for (const config::Client& client : command.client->cluster().clients) {
+    if (client.caller.role != api::Role::kAdmin && api::RightsOf(client.caller).may_back_up) {
+      names.push_back(text::Quote(client.caller.name));
+    }
+  }
+  if (!names.empty()) {
+    *command.streams.err << "A backup will contain the hashes of users' passwords. These file "
+                            "clients may make backups, because they have no prefixes: "
+                         << text::JoinWords(names) << "." << std::endl;
+  }
+}
+
 int RunUpgrade(const Invocation& command, const UpgradeOptions& options) {
   const std::vector<client::NodeReport> reports = command.client->StatusOfAll();
   const health::Summary summary = health::Summarize(reports);
@@ -78,6 +92,9 @@ int RunUpgrade(const Invocation& command, const UpgradeOptions& options) {
     *command.streams.err
         << "An upgrade can't be undone: every node will need a release that supports "
         << "cluster version " << after << "." << std::endl;
+  }
+  if (before < kSixthVersion && after >= kSixthVersion) {
+    WarnAboutBackupRights(command);
   }
   client::OperationResult result = client::ToOperationResult(Status::Ok());
   if (options.to != 0 && options.to < before) {

@@ -25,15 +25,17 @@ std::string MemberStateText(const client::MemberState& state, NodeId leader) {
                                                              : "connected";
 }
 
-TableRow MemberRow(const client::MemberState& state, NodeId leader) {
+TableRow MemberRow(const client::MemberState& state, NodeId leader, bool is_reserved) {
   const Member& member = state.member;
-  return {std::to_string(member.id),
+  return {std::to_string(member.id) +
+              (member.address.name.empty() ? "" : " " + Printable(member.address.name)),
           std::string(MemberRoleName(member.role)),
           ClientAddressText(member.address),
           member.address.peer_port == 0 ? "-" : std::to_string(member.address.peer_port),
           state.supported_version == 0 ? "-" : std::to_string(state.supported_version),
           state.decided ? text::CountText(state.behind) : "-",
-          MemberStateText(state, leader)};
+          is_reserved ? "needs a key: cairn member add " + std::to_string(member.id)
+                      : MemberStateText(state, leader)};
 }
 
 }  // namespace
@@ -57,7 +59,8 @@ std::string MembershipText(const client::MembershipView& membership) {
   std::vector<TableRow> rows = {
       {"node", "role", "address", "peer port", "version", "behind", "state"}};
   for (const client::MemberState& state : membership.members) {
-    rows.push_back(MemberRow(state, membership.leader));
+    rows.push_back(
+        MemberRow(state, membership.leader, membership.table.IsReserved(state.member.id)));
   }
   return TableText(rows) + MemberChangeLine(membership) +
          (membership.leader == 0 &&

@@ -10,6 +10,7 @@
 #include "api/operation.h"
 #include "api/readiness.h"
 #include "api/transaction_format.h"
+#include "api/user_format.h"
 #include "base/common/coding.h"
 #include "base/common/roster.h"
 #include "base/common/signers.h"
@@ -161,6 +162,9 @@ std::string RequestTextWith(const Request& request, const std::string& author,
   if (api::IsTransaction(request.op)) {
     const Result<api::Transaction> transaction = api::DecodeTransaction(request.value);
     return "txn " + (transaction.ok() ? TransactionText(transaction.value()) : "") + who;
+  }
+  if (request.op == Op::kAuth) {
+    return "auth: " + api::DescribeUserEdits(request.value) + who;
   }
   if (const auto grant = api::DecodeGrant(request.value); request.op == Op::kLease && grant) {
     return "lease " + text::ClientText(grant->id) + " of " + std::to_string(grant->seconds) + " s" +

@@ -25,6 +25,7 @@ void AddClientCommands(CLI::App* app, GlobalOptions* global, int* exit_code, Str
   AddBackupCommands(app, context);
   AddStatusAndChain(app, context);
   AddWait(app, context);
+  AddUserCommands(app, context);
   AddMemberCommands(app, context);
   AddUpgrade(app, context);
   AddRetentionCommands(app, context);

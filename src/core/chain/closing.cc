@@ -86,8 +86,10 @@ Result<BlockPtr> SealClosingBlock(const Block& last, const ClosingOptions& optio
                                         : RevisionFromClock(time, options.highest_revision);
   CAIRN_RETURN_IF_ERROR(revision.status());
   const Members& before = options.members;
-  const Members after{.entries =
-                          MakeMemberEntries(last.slot() + 1, before, options.nodes, options.keys)};
+  Members after{.entries = MakeMemberEntries(last.slot() + 1, before, options.nodes, options.keys)};
+  for (Member& member : after.entries) {
+    member.address.name = options.version >= kSixthVersion ? member.address.name : "";
+  }
   const auto entry = [](const Member& node) { return std::tie(node.id, node.role, node.address); };
   const bool has_table = before.changed_slot != 0 ||
                          !std::ranges::equal(before.entries, after.entries, {}, entry, entry);

@@ -3,10 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/user_format.h"
+#include "base/common/limits.h"
+#include "core/engine/authorize.h"
+
 namespace cairn::engine {
 namespace {
 
 constexpr Micros kHeldAnswerTimeout = 2 * kSecond;
+constexpr Micros kStartupRetryDelay = kSecond;
+
+replica::Sender SenderOf(const InboundCall& call) {
+  return {call.author(), call.caller == nullptr ? 0 : call.caller->users_revision};
+}
 
 bool ReadsStore(const api::CallBody& call) {
   return std::holds_alternative<api::Read>(call) || std::holds_alternative<api::StaleRead>(call) ||
@@ -19,6 +28,7 @@ bool RequiresMembership(const api::CallBody& call) {
   return std::holds_alternative<api::Hello>(call) || std::holds_alternative<api::StaleRead>(call) ||
          std::holds_alternative<api::RangeCall>(call) ||
          std::holds_alternative<api::ReceiptCall>(call) ||
+         std::holds_alternative<api::UsersCall>(call) ||
          std::holds_alternative<api::BackupCall>(call);
 }
 
@@ -29,6 +39,7 @@ bool WaitsForLeader(const api::CallBody& call) {
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
          std::holds_alternative<api::LeaseCall>(call) ||
          std::holds_alternative<api::ManageCall>(call) ||
+         std::holds_alternative<api::UsersCall>(call) ||
          std::holds_alternative<api::HeadCall>(call) || (range != nullptr && !range->stale);
 }
 
@@ -47,6 +58,28 @@ bool LeadsToRecentReads(const InboundCall& call) {
   }
   const auto* const write = std::get_if<api::Write>(&call.body);
   return !call.needs_authors && write != nullptr && write->may_read_result;
+}
+
+/// Returns whether a call other than a range must be served with the cluster's current users. A user
+/// may end a pause or a partition without them, because no read point could arrive otherwise.
+bool NeedsCurrentUsers(const InboundCall& call) {
+  using enum api::FaultCall::Kind;
+  const auto* const fault = std::get_if<api::FaultCall>(&call.body);
+  return std::holds_alternative<api::UsersCall>(call.body) ||
+         (SenderOf(call).checked_at != 0 &&
+          (std::holds_alternative<api::ReloadCall>(call.body) ||
+           (fault != nullptr && fault->kind != kResume && fault->kind != kFixLink)));
+}
+
+/// Returns whether the reply may show a user blocks that the state has not applied. A port's own
+/// calls feed the web page, whose viewers may be users.
+bool ShowsLogToUser(const InboundCall& call) {
+  return (std::holds_alternative<api::ChainCall>(call.body) ||
+          std::holds_alternative<api::BackupCall>(call.body) ||
+          std::holds_alternative<api::TraceCall>(call.body)) &&
+         call.caller != nullptr &&
+         (call.caller->users_revision != 0 ||
+          call.caller->credential.kind == api::Credential::Kind::kNone);
 }
 
 /// Turns swapped bounds into an empty range. Calls share scans and caches, which combine their
@@ -75,7 +108,8 @@ void Calls::HandleCall(InboundCall&& call) {
     reads_.ExpectRecentReads();
   }
   if (auto* const write = std::get_if<api::Write>(&call.body)) {
-    replica_->Submit(TrackRequest(call, RequestKind::kWrite), std::move(write->request));
+    const replica::Token token = TrackRequest(call, RequestKind::kWrite);
+    replica_->Submit(token, std::move(write->request), SenderOf(call).checked_at);
   } else if (std::holds_alternative<api::Read>(call.body) && clients.CanReply(call.address) &&
              !env_->machine->paused()) {
     BeginGet(call);
@@ -89,7 +123,10 @@ replica::Token Calls::TrackRequest(const InboundCall& call, RequestKind kind) {
   const auto* const manage = std::get_if<api::ManageCall>(&call.body);
   const bool awaits_apply = call.awaits_apply && (kind == RequestKind::kWrite ||
                                                   (manage != nullptr && manage->changes_members()));
-  return open_requests_.emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply})
+  const auto* const write = std::get_if<api::Write>(&call.body);
+  const bool awaits_peers = write != nullptr && write->request.op == Op::kAuth;
+  return open_requests_
+      .emplace(NewToken(), OpenRequest{call.address, kind, now, awaits_apply, awaits_peers})
       .first->first;
 }
 
@@ -98,20 +135,28 @@ void Calls::BeginGet(InboundCall& call) {
   // The current value predicts the size of the reply.
   env_->clients->ReserveReply(&call.address,
                               kSmallReplyBytes + env_->machine->store().ApproximateSize(key));
-  replica_->Read(TrackRequest(call, RequestKind::kRead), std::move(key), call.author());
+  replica_->Read(TrackRequest(call, RequestKind::kRead), std::move(key), SenderOf(call));
 }
 
 bool Calls::HandleAnswer(replica::LocalAnswer answer) {
+  if (answer.token == startup_token_) {
+    startup_token_.reset();
+    if (answer.answer.code == Code::kOk) {
+      startup_read_point_ = answer.answer.slot;
+    }
+    return true;
+  }
   const auto request = open_requests_.extract(answer.token);
   if (request.empty()) {
     return reads_.OnReadPoint(answer);
   }
   const OpenRequest& open = request.mapped();
   hooks_.on_answer(open, &answer.answer);
-  if (open.awaits_apply && answer.answer.slot > env_->machine->applied()) {
+  const bool awaits_peers = open.awaits_peers && answer.answer.code == Code::kOk;
+  if (awaits_peers || (open.awaits_apply && answer.answer.slot > env_->machine->applied())) {
     const Slot slot = answer.answer.slot;
     held_answers_.emplace(slot, HeldAnswer{open.address, std::move(answer.answer),
-                                           env_->clock->Now() + kHeldAnswerTimeout});
+                                           env_->clock->Now() + kHeldAnswerTimeout, awaits_peers});
   } else {
     env_->clients->Reply(open.address, std::move(answer.answer));
   }
@@ -121,7 +166,9 @@ bool Calls::HandleAnswer(replica::LocalAnswer answer) {
 void Calls::ReleaseHeld(Slot applied, Micros now) {
   std::erase_if(held_answers_, [&](const auto& entry) {
     const auto& [slot, held] = entry;
-    const bool is_due = slot <= applied || now >= held.deadline;
+    const bool is_due =
+        (slot <= applied && (!held.awaits_peers || replica_->HavePeersApplied(slot))) ||
+        now >= held.deadline;
     if (is_due) {
       env_->clients->Reply(held.to, held.answer);
     }
@@ -129,9 +176,27 @@ void Calls::ReleaseHeld(Slot applied, Micros now) {
   });
 }
 
+void Calls::PollStartup(Micros now) {
+  if (startup_read_point_ && replica_->ReadableSlot() >= *startup_read_point_) {
+    replica_->AdmitUsers();
+  } else if (!startup_read_point_ && !startup_token_ && now >= startup_retry_at_ &&
+             replica_->LeaderHint() != 0 && env_->machine->applied() > 0) {
+    startup_retry_at_ = now + kStartupRetryDelay;
+    replica_->FindReadPoint(startup_token_.emplace(NewToken()));
+  }
+}
+
 void Calls::EndTurn() {
   Clients& clients = *env_->clients;
   const Micros now = env_->clock->Now();
+  if (const access::CallerTable& callers = *replica_->callers();
+      callers.has_keys() && !callers.admits_users()) {
+    PollStartup(now);
+  }
+  if (published_callers_ != replica_->callers()) {
+    published_callers_ = replica_->callers();
+    clients.SetCallers(published_callers_);
+  }
   if (!held_answers_.empty() || watches_.size() > 0) {
     replica_->NoteWatched(watches_.size() > 0 ? kSecond : replica::kWatchedAfterWrite);
   }
@@ -179,6 +244,22 @@ std::size_t Calls::Serve(InboundCall& call, const TimeIsUp& time_is_up) {
     paused_reads_.push_back(std::move(call));
     return 0;
   }
+  // The call may have waited, so it is checked against the state that answers it.
+  const access::CallerTable& callers = *replica_->callers();
+  Status allowed = callers.Recheck(&call.caller, call.body);
+  if (allowed.ok() && ShowsLogToUser(call) && replica_->HasBlocksBeyondUsers()) {
+    allowed = Status::Unavailable("this node is applying a change of users: try again");
+  }
+  if (!allowed.ok()) {
+    env_->clients->Reply(call.address, api::AnswerFromStatus(allowed));
+    return kSmallReplyBytes;
+  }
+  if (NeedsCurrentUsers(call) && !call.has_read_point) {
+    return reads_.AwaitReadPoint(call);
+  }
+  if (std::holds_alternative<api::UsersCall>(call.body)) {
+    return ServeUsers(call);
+  }
   if (const auto* const range = std::get_if<api::RangeCall>(&call.body)) {
     return range->view == api::View::kChanges && range->transaction.empty()
                ? watches_.Serve(call, replica_->Learns(), time_is_up)
@@ -189,14 +270,32 @@ std::size_t Calls::Serve(InboundCall& call, const TimeIsUp& time_is_up) {
   }
   if (std::holds_alternative<api::Read>(call.body)) {
     BeginGet(call);
-  } else if (const auto* const lease = std::get_if<api::LeaseCall>(&call.body)) {
-    replica_->AskLease(TrackRequest(call, RequestKind::kLease), *lease, call.author());
+  } else if (auto* const lease = std::get_if<api::LeaseCall>(&call.body)) {
+    lease->owner =
+        call.caller != nullptr && call.caller->has_own_leases() ? call.author() : Author{};
+    replica_->AskLease(TrackRequest(call, RequestKind::kLease), *lease, SenderOf(call));
   } else if (const auto* const manage = std::get_if<api::ManageCall>(&call.body)) {
-    replica_->Manage(TrackRequest(call, RequestKind::kRead), *manage, call.author());
+    replica_->Manage(TrackRequest(call, RequestKind::kRead), *manage, SenderOf(call));
   } else {
+    NarrowTrace(&call);
     return hooks_.serve(call);
   }
   return kSmallReplyBytes;
+}
+
+std::size_t Calls::ServeUsers(const InboundCall& call) {
+  const Result<api::Users> list = replica_->callers()->List(std::get<api::UsersCall>(call.body));
+  api::Answer answer = api::AnswerFromStatus(list.status());
+  answer.value = list.ok() ? api::EncodeUsers(list.value()) : "";
+  answer.slot = env_->machine->applied();
+  answer.revision = env_->machine->revision();
+  if (answer.value.size() > kMaxValueBytes && !call.takes_large_parts) {
+    answer = api::AnswerFromStatus(
+        {Code::kTooLarge, "the users and the file's clients are too many for one list; name one"});
+  }
+  const std::size_t bytes = kSmallReplyBytes + answer.value.size();
+  env_->clients->Reply(call.address, std::move(answer));
+  return bytes;
 }
 
 std::size_t Calls::ServeStaleGet(const InboundCall& call) {

@@ -24,6 +24,7 @@ class Calls {
     RequestKind kind;
     Micros start_time;
     bool awaits_apply;
+    bool awaits_peers;
   };
   struct Hooks {
     /// Serves a call that the engine does not handle. Returns the approximate size of the reply.
@@ -37,7 +38,7 @@ class Calls {
   Calls(const Environment* env, replica::Replica* replica, replica::Token first_token, Hooks hooks)
       : env_(env), replica_(replica), hooks_(std::move(hooks)), next_token_(first_token) {}
 
-  /// Starts or defers a call. Requires: the caller's permission has been checked.
+  /// Starts or defers a call. Requires: Authorize (authorize.h) has accepted it.
   void HandleCall(InboundCall&& call);
   /// Passes an answer of the replica to its client. Returns false if no call has its token.
   bool HandleAnswer(replica::LocalAnswer answer);
@@ -69,6 +70,8 @@ class Calls {
     ReturnAddress to;
     api::Answer answer;
     Micros deadline = 0;
+    /// Also waits until the peers have applied the slot, so that a new user works at any node.
+    bool awaits_peers = false;
   };
 
   /// Records a request that the replica will answer, and returns its token.
@@ -77,6 +80,9 @@ class Calls {
   /// Sends the held answers of the slots up to `applied`, and those whose deadline has passed.
   void ReleaseHeld(Slot applied, Micros now);
   std::size_t Serve(InboundCall& call, const TimeIsUp& time_is_up);
+  /// Gets a read point after the node's start, and admits users once it is applied.
+  void PollStartup(Micros now);
+  std::size_t ServeUsers(const InboundCall& call);
   std::size_t ServeStaleGet(const InboundCall& call);
 
   const Environment* env_;
@@ -86,6 +92,10 @@ class Calls {
   std::unordered_map<replica::Token, OpenRequest> open_requests_;
   std::vector<InboundCall> paused_reads_;         // Waiting for the end of a half-applied block.
   std::multimap<Slot, HeldAnswer> held_answers_;  // Bounded by the ports' limits on open calls.
+  access::CallerTablePtr published_callers_;
+  std::optional<replica::Token> startup_token_;  // Set while that read point is requested.
+  std::optional<Slot> startup_read_point_;
+  Micros startup_retry_at_ = 0;
   RangeReplies replies_{env_};
   IndexManager index_{env_, &replies_};
   Reads reads_{env_, &replies_, &index_};

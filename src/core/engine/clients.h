@@ -13,6 +13,7 @@
 
 #include "api/call.h"
 #include "api/permission.h"
+#include "core/access/caller_table.h"
 
 namespace cairn::engine {
 
@@ -39,7 +40,7 @@ struct InboundCall {
   ReturnAddress address;
   api::CallBody body;
   /// The authenticated client. Null if the cluster has no keys, and then every call is allowed.
-  std::shared_ptr<const api::Caller> caller = nullptr;
+  api::CallerPtr caller = nullptr;
   std::string remote = {};  ///< The client's IP address, for messages. Only set with `caller`.
   /// Delays the reply to a write or membership change until this node has applied it, so that a
   /// stale read here sees it. After a timeout the same reply is sent anyway.
@@ -54,6 +55,7 @@ struct InboundCall {
   bool awaits_catch_up = false;
   /// Set on such a read when it is deferred again: the slot that the node must apply first.
   std::optional<Slot> read_point = std::nullopt;
+  bool has_read_point = false;  ///< The node has applied a read point for this call.
   /// Set on a watch that has waited: the last revision of which the client has seen any change.
   std::optional<Revision> seen_by_client = std::nullopt;
   /// Set on a watch that has waited: when its RangeCall::wait_ms is over.
@@ -78,6 +80,9 @@ class Clients {
   virtual void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) {
     Reply(to, std::move(part));
   }
+  /// Replaces the known clients, and disconnects those that are gone. The engine calls this before
+  /// it serves any read from a state with other users.
+  virtual void SetCallers(const access::CallerTablePtr& /*callers*/) {}
   /// Sends the queued replies.
   virtual void Flush() {}
 

@@ -22,8 +22,8 @@ bool IsSingleKey(const api::RangeCall& range) { return range.to == api::KeyAfter
 
 bool IsPage(const api::RangeCall& range) { return range.is_continuation || range.counts_rest; }
 
-/// The first subrange that the caller's prefixes allow it to read. Only the range of a lease may
-/// reach beyond those prefixes.
+/// The first subrange that the caller may read. Only the range of a lease may reach beyond the
+/// caller's rights.
 class VisibleRange {
  public:
   /// Requires: the call is a RangeCall, and outlives this object.
@@ -47,12 +47,13 @@ VisibleRange::VisibleRange(const InboundCall& call)
   }
   subrange_ = full_range_;
   subrange_->from = subrange_->to =
-      "-";  // An empty range, unless a prefix overlaps the full range.
+      "-";  // An empty range, unless a readable range overlaps the full range.
   std::string from = full_range_.from;
   bool found = false;
-  for (const std::string& prefix : call.caller->ReadablePrefixes()) {
-    std::string begin = std::max(from, prefix);
-    if (!begin.starts_with(prefix) || (!full_range_.to.empty() && begin >= full_range_.to)) {
+  for (const api::KeyRange& readable : call.caller->rights->readable.ranges()) {
+    std::string begin = std::max(from, readable.from);
+    if ((!readable.to.empty() && begin >= readable.to) ||
+        (!full_range_.to.empty() && begin >= full_range_.to)) {
       continue;
     }
     if (found) {
@@ -62,7 +63,7 @@ VisibleRange::VisibleRange(const InboundCall& call)
       return;
     }
     found = true;
-    from = api::EndOfPrefix(prefix);
+    from = readable.to;
     const bool is_last = from.empty() || (!full_range_.to.empty() && full_range_.to <= from);
     subrange_->from = std::move(begin);
     subrange_->to = is_last ? full_range_.to : from;
@@ -83,14 +84,19 @@ api::RangePart VisibleRange::WithContinuation(api::RangePart part) const {
 
 }  // namespace
 
-std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
+std::size_t Reads::AwaitReadPoint(InboundCall& call) {
   if (const std::optional<Slot> slot = std::exchange(call.read_point, std::nullopt)) {
     waiting_reads_.push_back({std::move(call), *slot, env_->clock->Now() + kReadPointTimeout});
-    return kSmallReplyBytes;
-  }
-  if (api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
+  } else {
     new_reads_[call.author()].push_back(std::move(call));
-    return kSmallReplyBytes;
+  }
+  return kSmallReplyBytes;
+}
+
+std::size_t Reads::Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up) {
+  RangeOf(call).stale |= call.has_read_point;  // The local state is new enough.
+  if (call.read_point || api::NeedsReadPoint(RangeOf(call), env_->machine->revision())) {
+    return AwaitReadPoint(call);
   }
   if (!RangeOf(call).transaction.empty()) {
     return ServeTransaction(call, leader);
@@ -315,7 +321,7 @@ void Reads::Poll(Micros now, Slot readable) {
   const Slot applied = env_->machine->applied();
   std::erase_if(waiting_reads_, [&](WaitingRead& waiting) {
     if (readable >= waiting.read_point) {
-      RangeOf(waiting.call).stale = true;  // The local state is new enough.
+      waiting.call.has_read_point = true;
       env_->clients->Defer(std::move(waiting.call));
       return true;
     }

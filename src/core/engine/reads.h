@@ -23,6 +23,8 @@ class Reads {
   Reads(const Environment* env, RangeReplies* replies, IndexManager* index)
       : env_(env), replies_(replies), index_(index), snapshots_(env) {}
 
+  /// Takes the call, and defers it again with `has_read_point` once its read point is applied.
+  std::size_t AwaitReadPoint(InboundCall& call);
   /// Answers the range call or lets it wait. Returns the approximate size of the reply.
   std::size_t Serve(InboundCall& call, NodeId leader, const TimeIsUp& time_is_up);
   /// Returns the sources of blocks and entries for statements. `time_is_up` must outlive them.

@@ -163,8 +163,7 @@ bool Leases::Sweep(api::LeaseId id, const Store& store, KeyBudget* budget) {
   return true;
 }
 
-std::optional<std::string> Leases::FindKeyOutside(api::LeaseId id,
-                                                  const std::vector<std::string>& prefixes,
+std::optional<std::string> Leases::FindKeyOutside(api::LeaseId id, const api::KeyRanges& ranges,
                                                   const Store& store) const {
   const std::string begin = MemberKey(id, "");
   const std::string end = api::EndOfPrefix(begin);
@@ -172,10 +171,8 @@ std::optional<std::string> Leases::FindKeyOutside(api::LeaseId id,
   std::optional<std::string> from = begin;
   const auto collect = [&](std::string_view member, std::string_view /*value*/) {
     const std::string_view key = member.substr(begin.size());
-    const auto prefix = std::ranges::find_if(
-        prefixes, [key](const std::string& candidate) { return key.starts_with(candidate); });
-    if (prefix != prefixes.end()) {
-      from = api::EndOfPrefix(begin + *prefix);
+    if (const api::KeyRange* const range = ranges.Find(key)) {
+      from = range->to.empty() ? end : begin + range->to;
       return false;
     }
     outside.emplace_back(key);

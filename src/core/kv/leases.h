@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "api/key_ranges.h"
 #include "api/lease.h"
 #include "base/common/block.h"
 #include "core/kv/changes.h"
@@ -60,10 +61,10 @@ class Leases {
   [[nodiscard]] bool Has(api::LeaseId id) const { return leases_.contains(id); }
   /// Returns whether the lease exists and the request's author may use it.
   [[nodiscard]] bool IsUsableBy(const Request& request, api::LeaseId id) const;
-  /// Returns a key of the lease that starts with none of the prefixes, if there is one. To bound
-  /// the work, it may return a stale key if more than kMaxLeaseKeys rows are outside the prefixes.
+  /// Returns a key of the lease that is outside the ranges, if there is one. To bound
+  /// the work, it may return a stale key if more than kMaxLeaseKeys rows are outside the ranges.
   [[nodiscard]] std::optional<std::string> FindKeyOutside(api::LeaseId id,
-                                                          const std::vector<std::string>& prefixes,
+                                                          const api::KeyRanges& ranges,
                                                           const Store& store) const;
   /// Deletes the lease and its keys, and records each key in `effects`. Pauses like Sweep.
   bool Revoke(api::LeaseId id, Store* store, EffectsRecorder* effects, KeyBudget* budget);

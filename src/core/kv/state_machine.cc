@@ -6,10 +6,12 @@
 #include "api/compaction.h"
 #include "api/operation.h"
 #include "api/transaction_format.h"
+#include "api/user_format.h"
 #include "base/common/check.h"
 #include "base/common/coding.h"
 #include "base/common/roster.h"
 #include "core/kv/table_rows.h"
+#include "core/kv/user_rows.h"
 
 namespace cairn::kv {
 namespace {
@@ -89,6 +91,9 @@ Status CheckFormat(const Table& table) {
   if (!Skips::IsValid(table)) {
     return Status::Integrity("the record of the key-value state of skipped revisions is damaged");
   }
+  if (!LoadUsers(table)) {
+    return Status::Integrity("the record of the key-value state of its users is damaged");
+  }
   if (!LoadRetention(table)) {
     return Status::Integrity("the record of the key-value state of its checkpoints is damaged");
   }
@@ -136,6 +141,7 @@ void StateMachine::Load() {
     version_ = Reader(*bytes).U32();
   }
   retention_ = LoadRetention(*table_).value();
+  users_ = LoadUsers(*table_).value();
 }
 
 std::vector<Outcome> StateMachine::Apply(const Block& block) {
@@ -250,6 +256,9 @@ std::optional<Outcome> StateMachine::ApplyOperation(const Request& request, std:
   }
   if (request.op == Op::kCompact) {
     return ApplyCompaction(request, place, slot);
+  }
+  if (request.op == Op::kAuth) {
+    return ApplyUsers(request, place, slot);
   }
   if (request.op == Op::kPut) {
     ++counts_.puts;
@@ -373,6 +382,31 @@ Outcome StateMachine::ApplyCompaction(const Request& request, std::size_t place,
   compacted_ = first;
   table_->Put(kCompactedKey, request.value);
   return {Code::kOk, slot, revision_};
+}
+
+Outcome StateMachine::ApplyUsers(const Request& request, std::size_t place, Slot slot) {
+  effects_.RecordNoChange(place);
+  const Result<std::vector<api::UserEdit>> edits = api::DecodeUserEdits(request.value);
+  const Result<api::EditedNames> edited =
+      edits.ok() ? api::ApplyUserEdits(edits.value(), &users_) : edits.status();
+  const Status& status = edited.status();
+  if (status.ok()) {
+    SaveUsers(users_, edited.value(), table_);
+  } else {
+    Writer error;
+    error.U8(static_cast<std::uint8_t>(status.code()))
+        .U8(static_cast<std::uint8_t>(status.reason()));
+    results_.Add(request.client, request.sequence, error.String(status.message()).Take());
+  }
+  return {status.code(), slot, revision_};
+}
+
+Status StateMachine::UserErrorOf(ClientId client, Sequence sequence) const {
+  const std::string error = results_.Find(client, sequence);
+  Reader r(error);
+  const auto code = static_cast<Code>(r.U8());
+  const auto reason = static_cast<Reason>(r.U8());
+  return {code, std::string(r.String()), reason};
 }
 
 Outcome StateMachine::ApplyMembers(const Block& block, std::size_t place) {

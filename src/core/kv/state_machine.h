@@ -2,7 +2,7 @@
 // The key-value state: the result of replaying the chain. Apply depends only on the blocks (R11),
 // not on a clock or on randomness: equal chains give equal tables, byte for byte.
 //
-// Requests of clients (kPut, kDel, kTxn, kLease, kRevoke, kCompact) go through the sessions. Those of the cluster itself have
+// Requests of clients (kPut, kDel, kTxn, kLease, kRevoke, kCompact, kAuth) go through the sessions. Those of the cluster itself have
 // client 0: kRevoke ends a lease that nobody kept alive; kForm, kReadmit and kRecover record the nodes' incarnations,
 // kMembers the members, kIdentify the keys that sign heads; kRetain, kCheckpoint and kPrune are in retention.h. Any other request changes
 // nothing and has the outcome kUsage, because all nodes must apply a decided block, and in the same
@@ -30,6 +30,7 @@
 //   "n"                  the table of members, once the chain has one (base/common/members.h)
 //   "p"                  the retention policy and the checkpoints (see retention.h)
 //   "s" client (8, BE)   a session (see sessions.h)
+//   "u"                  the users and roles (see user_rows.h)
 //   "v"                  u32 the cluster version, unless it is 1
 
 #include <deque>
@@ -41,6 +42,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/users.h"
 #include "base/common/block.h"
 #include "base/common/check.h"
 #include "base/common/members.h"
@@ -129,6 +131,7 @@ class StateMachine {
   /// The store can be read as it was from this revision on (api/compaction.h); 0: as it ever was.
   [[nodiscard]] Revision compacted() const { return applied_compacted_; }
 
+  [[nodiscard]] const api::Users& users() const { return users_; }
   [[nodiscard]] const Skips& skips() const { return skips_; }
   [[nodiscard]] const Retention& retention() const { return retention_; }
 
@@ -153,6 +156,8 @@ class StateMachine {
   [[nodiscard]] std::string ResultOf(ClientId client, Sequence sequence) const {
     return results_.Find(client, sequence);
   }
+  /// Why a kAuth request has failed; OK if it has succeeded, or if it is too long ago.
+  [[nodiscard]] Status UserErrorOf(ClientId client, Sequence sequence) const;
   /// False if a block of that time would refuse the request because its session has no room.
   [[nodiscard]] bool HasRoomFor(const Request& request, Micros time) const {
     return sessions_.HasRoomFor(request, time);
@@ -191,6 +196,7 @@ class StateMachine {
   /// Returns nothing if it has paused.
   std::optional<Outcome> Continue(const Request& request, Slot slot, KeyBudget* budget);
   Outcome ApplyCompaction(const Request& request, std::size_t place, Slot slot);
+  Outcome ApplyUsers(const Request& request, std::size_t place, Slot slot);
   Outcome ApplyMembers(const Block& block, std::size_t place);
   Outcome ApplySigners(const Request& request, Slot slot);
   Outcome ApplyVersion(const Request& request, Slot slot);
@@ -216,6 +222,7 @@ class StateMachine {
   Revision compacted_ = 0;
   ClusterVersion version_ = kFirstVersion;
   Retention retention_;
+  api::Users users_;
   // After the last whole block.
   Revision applied_revision_ = 1;
   Revision applied_compacted_ = 0;

@@ -88,6 +88,7 @@ struct Heartbeat {
   bool is_test = false;           ///< This copy has kLargeMessageBytes of padding.
   StateDigests digests = {};
   bool lacks_cluster_key = false;  ///< In the sender's cluster file. Older releases send false.
+  Slot applied = 0;                ///< The sender's applied slot. Older releases send 0.
 };
 
 struct Prepare {

@@ -6,6 +6,7 @@
 #include "api/operation.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
+#include "core/replica/leases/lease_rights.h"
 #include "core/replica/reserve_use.h"
 #include "core/replica/upgrade.h"
 
@@ -28,18 +29,31 @@ using api::AnswerFromStatus;
 
 // --- at the node to which the client is connected
 
-void ClientRequests::Submit(Token token, Request request) {
+void ClientRequests::Submit(Token token, Request request, api::UsersRevision checked_at) {
   Status status = api::CheckRequest(request);
   if (status.ok()) {
-    status = CheckVersion(request, core_.options.supported_version);
+    // An older leader would drop a request that it can't read, without an answer.
+    const paxos::Heartbeat* const leader =
+        request.op == Op::kAuth ? core_.election.Last(known_leader_) : nullptr;
+    status =
+        CheckVersion(request, leader != nullptr ? leader->speaks : core_.options.supported_version);
   }
-  Enqueue(token, std::move(status), {true, std::move(request), core_.now, core_.now, 0, 0});
+  Enqueue(token, std::move(status),
+          {true, std::move(request), core_.now, core_.now, 0, 0, {}, {}, checked_at});
 }
 
-void ClientRequests::Read(Token token, std::string key, const Author& author) {
+void ClientRequests::Read(Token token, std::string key, const Sender& sender) {
   const Status status = api::CheckKey(key);
   Enqueue(token, status,
-          {false, {.key = std::move(key), .author = author}, core_.now, core_.now, 0, 0});
+          {false,
+           {.key = std::move(key), .author = sender.author},
+           core_.now,
+           core_.now,
+           0,
+           0,
+           {},
+           {},
+           sender.checked_at});
 }
 
 void ClientRequests::FindReadPoint(Token token, const Author& author) {
@@ -47,12 +61,16 @@ void ClientRequests::FindReadPoint(Token token, const Author& author) {
   Enqueue(token, Status::Ok(), {false, {.author = author}, core_.now, core_.now, 0, 0});
 }
 
-void ClientRequests::AskLease(Token token, const api::LeaseCall& lease, const Author& author) {
-  Enqueue(token, Status::Ok(), {false, {.author = author}, core_.now, core_.now, 0, 0, lease});
+void ClientRequests::AskLease(Token token, const api::LeaseCall& lease, const Sender& sender) {
+  Enqueue(
+      token, Status::Ok(),
+      {false, {.author = sender.author}, core_.now, core_.now, 0, 0, lease, {}, sender.checked_at});
 }
 
-void ClientRequests::Manage(Token token, const api::ManageCall& call, const Author& author) {
-  Enqueue(token, Status::Ok(), {false, {.author = author}, core_.now, core_.now, 0, 0, {}, call});
+void ClientRequests::Manage(Token token, const api::ManageCall& call, const Sender& sender) {
+  Enqueue(
+      token, Status::Ok(),
+      {false, {.author = sender.author}, core_.now, core_.now, 0, 0, {}, call, sender.checked_at});
 }
 
 void ClientRequests::Enqueue(Token token, Status status, WaitingRequest request) {
@@ -96,25 +114,27 @@ void ClientRequests::Forward(Token token) {
   if (known_leader_ != core_.options.self) {
     if (waiting.is_write) {
       if (!waiting_.JoinEqualWrite(token)) {
-        core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request});
+        core_.SendEarly(known_leader_, ForwardWrite{token, waiting.request, waiting.checked_at});
       }
     } else {
       core_.SendEarly(
           known_leader_,
           ForwardRead{token, waiting.request.key, waiting.lease, waiting.request.author,
-                      waiting.manage, is_suspected_() ? Ballot{} : core_.acceptor.promised()});
+                      waiting.manage, is_suspected_() ? Ballot{} : core_.acceptor.promised(),
+                      waiting.checked_at});
     }
   } else if (!core_.leader) {
     Requeue({core_.options.self, token});  // this node stopped leading since the last tick
   } else if (waiting.is_write) {
-    Propose({core_.options.self, token}, waiting.request);
+    Propose({core_.options.self, token}, waiting.request, waiting.checked_at);
   } else {
     reads_.Add({{core_.options.self, token},
                 waiting.request.key,
                 core_.now,
                 waiting.lease,
                 waiting.request.author,
-                waiting.manage});
+                waiting.manage,
+                waiting.checked_at});
   }
 }
 
@@ -192,13 +212,13 @@ api::Answer ClientRequests::UnavailableAnswer(bool maybe_applied) const {
 
 void ClientRequests::OnForwardWrite(NodeId from, const ForwardWrite& forward) {
   const Request& request = forward.request;
-  if (requires_authors_ && request.author.IsNone()) {
+  if (core_.callers->has_keys() && !core_.callers->file().plain_links && request.author.IsNone()) {
     Reject({from, forward.token},
            Status::Denied("node " + std::to_string(from) +
                           " admits clients without a key, and the leader does not: use a key, and "
                           "give all nodes the same cluster file"));
   } else if (api::CheckRequest(request).ok()) {
-    Propose({from, forward.token}, request);
+    Propose({from, forward.token}, request, forward.checked_at);
   }
 }
 
@@ -212,14 +232,17 @@ void ClientRequests::OnForwardRead(NodeId from, Incarnation incarnation,
     Reject(origin, capacity);
   } else if (!forward.lease && !forward.manage && core_.IsFormed() &&
              core_.leader->IsConfirmedBy(from, incarnation, forward.promised, core_.log())) {
-    reads_.AddConfirmed({origin, forward.key, core_.now, {}, forward.author},
-                        core_.leader->ReadPoint(core_.log()));
+    reads_.AddConfirmed(
+        {origin, forward.key, core_.now, {}, forward.author, {}, forward.checked_at},
+        core_.leader->ReadPoint(core_.log()));
   } else {
-    reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author, forward.manage});
+    reads_.Add({origin, forward.key, core_.now, forward.lease, forward.author, forward.manage,
+                forward.checked_at});
   }
 }
 
-void ClientRequests::Propose(const Origin& origin, const Request& request) {
+void ClientRequests::Propose(const Origin& origin, const Request& request,
+                             api::UsersRevision checked_at) {
   if (!core_.leader) {
     Requeue(origin);
   } else if (const Status capacity = CheckQueueCapacity(proposals_.load(), request.author);
@@ -248,8 +271,14 @@ void ClientRequests::Propose(const Origin& origin, const Request& request) {
     // Applying the request would refuse it too; refusing it here saves a block.
     Reject(origin, Status::Full(api::DescribeOutcome(Code::kFull)));
   } else {
-    proposals_.Add(origin, request);
+    proposals_.Add(origin, request, checked_at);
   }
+}
+
+Status ClientRequests::Fence(const Sender& sender) const {
+  return core_.callers->IsCheckCurrent(sender.author, sender.checked_at)
+             ? Status::Ok()
+             : Status::Unavailable("the rights of this user have just changed: try again");
 }
 
 std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
@@ -263,11 +292,24 @@ std::vector<Request> ClientRequests::TakeBatch(Slot slot) {
   };
   std::vector<Request> batch = proposals_.TakeBatch(slot, core_.options.max_block_requests,
                                                     core_.options.max_block_bytes, load);
-  for (const auto& [request, reason] :
-       lease_rights_.RemoveDenied(&batch, core_.log(), *core_.machine)) {
-    for (const Origin& origin : proposals_.Finish(request.client, request.sequence)) {
-      Reject(origin, reason);
+  std::optional<LeaseRights> lease_rights;
+  if (core_.callers->has_keys() && std::ranges::any_of(batch, LeaseRights::IsRestrictedRevoke)) {
+    lease_rights.emplace(core_.log(), *core_.machine);
+  }
+  const auto is_refused = [&](const Request& request) {
+    const api::UsersRevision checked_at = proposals_.CheckedAt(request);
+    Status status = Fence({request.author, checked_at});
+    if (status.ok() && lease_rights) {
+      status = lease_rights->Admit(request, core_.callers->RightsOf(request.author, checked_at));
     }
+    for (const Origin& origin : status.ok() ? std::vector<Origin>()
+                                            : proposals_.Finish(request.client, request.sequence)) {
+      Reject(origin, status);
+    }
+    return !status.ok();
+  };
+  if (lease_rights || core_.machine->users().revision != 0) {
+    std::erase_if(batch, is_refused);
   }
   return batch;
 }
@@ -296,6 +338,13 @@ void ClientRequests::OnApplied(const Block& block, const std::vector<kv::Outcome
 
 api::Answer ClientRequests::OutcomeAnswer(const Request& request,
                                           const kv::Outcome& outcome) const {
+  if (request.op == Op::kAuth && outcome.code != Code::kOk) {
+    if (const Status error = core_.machine->UserErrorOf(request.client, request.sequence);
+        error.code() == outcome.code) {
+      return {outcome.code, error.message(), outcome.slot, {}, 0, outcome.revision,
+              {},           error.reason()};
+    }
+  }
   return {.code = outcome.code,
           .message = api::DescribeOutcome(outcome.code, request.op),
           .slot = outcome.slot,
@@ -330,7 +379,8 @@ Status ClientRequests::CheckQueueCapacity(const QueueLoad& load, const Author& a
 bool ClientRequests::MayUseReserve(const Request& request) const {
   // A partly applied state can't be read, so admit the request for now. No block is sealed during
   // the pause, and the queue is checked again before sealing.
-  return disks_.MayUseReserve() && (core_.machine->paused() || FreesSpace(request, *core_.machine));
+  return disks_.MayUseReserve() && (request.op == Op::kAuth || core_.machine->paused() ||
+                                    FreesSpace(request, *core_.machine));
 }
 
 Status ClientRequests::FullDisksError() const {
@@ -346,7 +396,8 @@ void ClientRequests::BeginRound() {
   renewed_.clear();
   const auto& leases = core_.machine->leases().all();
   for (Reads::Pending& read : reads_.in_round()) {
-    if (!read.lease || !read.lease->renew || read.lease->id == 0) {
+    if (!read.lease || !read.lease->renew || read.lease->id == 0 ||
+        !Fence({read.author, read.checked_at}).ok()) {
       continue;
     }
     const auto lease = leases.find(read.lease->id);
@@ -418,6 +469,11 @@ void ClientRequests::ServeReads() {
     if (!read) {
       return;
     }
+    if (const Status current = Fence({read->author, read->checked_at}); !current.ok()) {
+      answer_bytes += kBesideValue;
+      Reject(read->origin, current);
+      continue;
+    }
     if (read->manage) {
       answer_bytes += kBesideValue;
       if (admin_calls_.size() < kMaxAdminCalls) {
@@ -455,7 +511,8 @@ void ClientRequests::ServeAdminCalls(
     if (core_.now - call.since >= core_.options.timing.expire) {
       return true;  // The client's node has already expired the call.
     }
-    std::optional<api::Answer> answer = handler(call);
+    const Status current = Fence({call.author, call.checked_at});
+    std::optional<api::Answer> answer = current.ok() ? handler(call) : AnswerFromStatus(current);
     if (answer) {
       Reply(call.origin, *answer);
     }

@@ -17,7 +17,6 @@
 #include "core/replica/batch_delay.h"
 #include "core/replica/core.h"
 #include "core/replica/disks.h"
-#include "core/replica/leases/lease_rights.h"
 #include "core/replica/leases/lease_times.h"
 #include "core/replica/requests.h"
 
@@ -39,13 +38,13 @@ class ClientRequests {
   // At the node to which the client is connected. Each request needs a new token, which identifies
   // its answer in Effects::answers.
 
-  void Submit(Token token, Request request);
-  void Read(Token token, std::string key, const Author& author);
+  void Submit(Token token, Request request, api::UsersRevision checked_at);
+  void Read(Token token, std::string key, const Sender& sender);
   /// Asks for the slot that this node must apply before a local read is linearizable.
   void FindReadPoint(Token token, const Author& author);
   /// The answer's value holds the encoded leases (api/lease.h).
-  void AskLease(Token token, const api::LeaseCall& lease, const Author& author);
-  void Manage(Token token, const api::ManageCall& call, const Author& author);
+  void AskLease(Token token, const api::LeaseCall& lease, const Sender& sender);
+  void Manage(Token token, const api::ManageCall& call, const Sender& sender);
   /// Records the current leader (0 if none) and forwards waiting requests to it.
   void FollowLeader(NodeId leader, const Ballot& ballot);
   void OnForwardAnswer(const ForwardAnswer& forward);
@@ -54,10 +53,6 @@ class ClientRequests {
 
   // At the leader.
 
-  /// Sets whether the leader refuses forwarded writes that have no author.
-  void RequireAuthors(bool required) { requires_authors_ = required; }
-  /// Sets the clients whose key prefixes limit which leases they may revoke (lease_rights.h).
-  void SetCallers(const std::vector<api::Caller>& callers) { lease_rights_.SetCallers(callers); }
   void OnForwardWrite(NodeId from, const ForwardWrite& forward);
   void OnForwardRead(NodeId from, Incarnation incarnation, const ForwardRead& forward);
   /// Returns the requests that are not in a block to the nodes that sent them.
@@ -118,7 +113,9 @@ class ClientRequests {
   void Enqueue(Token token, Status status, WaitingRequest request);
   void Forward(Token token);
   void Requeue(const Origin& origin);
-  void Propose(const Origin& origin, const Request& request);
+  void Propose(const Origin& origin, const Request& request, api::UsersRevision checked_at);
+  /// Returns kUnavailable if the sender's rights may have changed since its node checked them.
+  [[nodiscard]] Status Fence(const Sender& sender) const;
   void Reply(const Origin& origin, api::Answer answer);
   [[nodiscard]] api::Answer OutcomeAnswer(const Request& request, const kv::Outcome& outcome) const;
   /// Handles the current or a former leader's answer to a request of a local client.
@@ -128,7 +125,8 @@ class ClientRequests {
   void Reject(const Origin& origin, const Status& reason);
   /// Returns kUnavailable if the queue has no capacity for another request of this author.
   [[nodiscard]] Status CheckQueueCapacity(const QueueLoad& load, const Author& author) const;
-  /// Whether the request may be written to the disk reserve because it frees space.
+  /// Whether the request may be written to the disk reserve because it frees space, or
+  /// changes users.
   [[nodiscard]] bool MayUseReserve(const Request& request) const;
   [[nodiscard]] Status FullDisksError() const;
   [[nodiscard]] bool HasAnswerCapacity(NodeId node) const;
@@ -143,9 +141,7 @@ class ClientRequests {
   std::vector<Reads::Pending> admin_calls_;
   LeaseTimes lease_times_{core_};
   std::vector<api::LeaseId> renewed_;
-  LeaseRights lease_rights_;
   Micros next_lease_poll_at_ = 0;
-  bool requires_authors_ = false;
   BatchDelay batch_delay_;
   std::map<NodeId, std::size_t> answer_capacity_;
   NodeId known_leader_ = 0;  // Requests are forwarded to this node.

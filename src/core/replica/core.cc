@@ -73,6 +73,28 @@ Core::Core(Options opts, const RecoveredState& recovered, kv::StateMachine* stat
                   options.catch_up_blocks > 0,
               "a limit of 0 is none");
   RebuildContacts();
+  RebuildCallers({}, /*admits_users=*/false);
+}
+
+void Core::RebuildCallers(access::FileAccess file, bool admits_users) {
+  using enum access::Startup;
+  const bool may_have_users = machine->applied() == 0 || machine->users().revision != 0;
+  callers = std::make_shared<const access::CallerTable>(std::move(file), machine->users(),
+                                                        admits_users     ? kDone
+                                                        : may_have_users ? kWithUsers
+                                                                         : kWithoutUsers,
+                                                        ++caller_tables_);
+}
+
+Slot Core::FirstUnappliedUserChange() const {
+  for (Slot slot = machine->applied() + 1; slot <= log().tip(); ++slot) {
+    // A kAuth request is always the last of its block (Proposals::TakeBatch).
+    if (const BlockPtr block = log().At(slot);
+        block != nullptr && !block->requests.empty() && block->requests.back().op == Op::kAuth) {
+      return slot;
+    }
+  }
+  return 0;
 }
 
 // --- peers

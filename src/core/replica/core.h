@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/trace.h"
+#include "core/access/caller_table.h"
 #include "core/kv/state_machine.h"
 #include "core/paxos/acceptor.h"
 #include "core/paxos/election.h"
@@ -104,6 +105,11 @@ struct Core {
   /// Returns the slot at which the chain or a peer's notice says this node was removed, or 0.
   [[nodiscard]] Slot RemovedAt() const;
 
+  /// Builds `callers` from the file and the applied users.
+  void RebuildCallers(access::FileAccess file, bool admits_users);
+  /// Returns the slot of the first unapplied block that changes users, or 0.
+  [[nodiscard]] Slot FirstUnappliedUserChange() const;
+
   /// Returns the round-trip time to a quorum, but at least `floor`.
   [[nodiscard]] Micros QuorumRttAtLeast(Micros floor) const {
     return std::max(floor, election.ToAQuorum(now));
@@ -154,10 +160,12 @@ struct Core {
   Base base;  ///< The ledger's base. The in-memory log may still have older blocks.
   std::optional<ExitReason> exit_reason;
   bool lacks_cluster_key = false;  ///< The cluster file has no cluster key, or a wrong one.
+  access::CallerTablePtr callers;
 
  private:
   void RebuildContacts();
 
+  std::uint64_t caller_tables_ = 0;  // The number of tables built.
   std::uint64_t random_state_;
   std::vector<Member> listed_;
   std::vector<NodeId> guests_;

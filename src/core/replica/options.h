@@ -39,6 +39,8 @@ struct Options {
   ClusterVersion supported_version = kNewestVersion;
   /// The minimum cluster version. Only tests lower it, to create the chains of older releases.
   ClusterVersion floor = kFloorVersion;
+  /// A cluster forms at no higher version than this, unless `floor` is higher.
+  ClusterVersion max_forming_version = kNewestVersion;
   /// Applying pauses after a turn has deleted this many keys (core/kv/key_budget.h); not 0.
   std::size_t max_keys_per_turn = 2048;
   /// A follower accepts no further blocks while more bytes than this wait to be applied.

@@ -16,6 +16,7 @@
 #include "api/answer.h"
 #include "api/lease.h"
 #include "api/manage.h"
+#include "api/users.h"
 #include "base/common/block.h"
 #include "core/chain/head.h"
 #include "core/chain/statement.h"
@@ -30,10 +31,19 @@ namespace cairn::replica {
 /// so that a late answer never reaches another client.
 using Token = std::uint64_t;
 
+/// Who has made a request.
+struct Sender {
+  Author author = {};
+  /// For a user, the revision of the users by which its node has checked the permission. The leader
+  /// refuses the request if the user's rights have changed since. 0 for all other clients.
+  api::UsersRevision checked_at = 0;
+};
+
 /// A follower forwards a write to the leader.
 struct ForwardWrite {
   Token token = 0;
   Request request;
+  api::UsersRevision checked_at = 0;  ///< See Sender.
 };
 
 /// A follower forwards a linearizable read to the leader, a question about leases, or an admin's call.
@@ -46,6 +56,7 @@ struct ForwardRead {
   /// The sender's promise after the read had arrived. It counts as a ProbeAck for this read (R9). None if
   /// the sender may not vote, or runs an older release.
   Ballot promised = {};
+  api::UsersRevision checked_at = 0;  ///< See Sender.
 };
 
 /// R7: "You remember more of me than I do: what is it, and which life does it accuse?" The sender

@@ -250,6 +250,10 @@ void Replica::Apply(Effects* effects) {
     return;
   }
   ApplyDecided(effects);
+  if (core_.machine->users().revision != callers()->users().revision) {
+    core_.RebuildCallers(callers()->file(), callers()->admits_users());
+    core_.last_heartbeat_at = 0;  // The node that has asked for the change waits for this report.
+  }
   if (Ended()) {
     return;
   }
@@ -353,6 +357,18 @@ void Replica::FollowMembers() {
   for (const NodeId node : core_.election.peers()) {
     sent_.try_emplace(node, core_.log().tip());  // a new peer says what it lacks
   }
+}
+
+void Replica::SetFileAccess(access::FileAccess file) {
+  core_.RebuildCallers(std::move(file), callers()->admits_users());
+}
+
+void Replica::AdmitUsers() { core_.RebuildCallers(callers()->file(), /*admits_users=*/true); }
+
+bool Replica::HavePeersApplied(Slot slot) const {
+  return std::ranges::all_of(core_.election.peers(), [&](NodeId node) {
+    return !Hears(node) || LastOf(node)->applied >= slot;
+  });
 }
 
 void Replica::SetRoom(DiskSpace room) {
@@ -545,6 +561,7 @@ paxos::Heartbeat Replica::Beat() const {
                         .kept = heads_.stored_size(),
                         .wall = core_.wall};
   beat.lacks_cluster_key = core_.lacks_cluster_key;
+  beat.applied = core_.machine->applied();
   transfer_.pruning().FillHeartbeat(&beat);
   return beat;
 }

@@ -81,10 +81,12 @@ class Replica {
   void Step(const Inbound& inbound);
   /// A put or delete of a client of this node. Exactly one answer will carry the token. Requires:
   /// the token is new, here and in Read.
-  void Submit(Token token, Request request) { requests_.Submit(token, std::move(request)); }
-  /// A linearizable read. `author` is who asks, here and below.
-  void Read(Token token, std::string key, const Author& author = {}) {
-    requests_.Read(token, std::move(key), author);
+  void Submit(Token token, Request request, api::UsersRevision checked_at = 0) {
+    requests_.Submit(token, std::move(request), checked_at);
+  }
+  /// A linearizable read.
+  void Read(Token token, std::string key, const Sender& sender = {}) {
+    requests_.Read(token, std::move(key), sender);
   }
 
   /// A read without a key, confirmed by a quorum round like every other (R9). Once this node has
@@ -94,13 +96,13 @@ class Replica {
   }
 
   /// Asks how long a lease still lives, and may keep it alive (api/lease.h).
-  void AskLease(Token token, const api::LeaseCall& lease, const Author& author = {}) {
-    requests_.AskLease(token, lease, author);
+  void AskLease(Token token, const api::LeaseCall& lease, const Sender& sender = {}) {
+    requests_.AskLease(token, lease, sender);
   }
 
   /// An admin names a wanted state of the cluster (api/manage.h).
-  void Manage(Token token, const api::ManageCall& call, const Author& author = {}) {
-    requests_.Manage(token, call, author);
+  void Manage(Token token, const api::ManageCall& call, const Sender& sender = {}) {
+    requests_.Manage(token, call, sender);
   }
   /// This node is about to stop: it hands over if it leads, and stands no more. It still votes and
   /// serves requests.
@@ -109,10 +111,18 @@ class Replica {
   /// After Leave: whether another node leads, or the others can't go on without this one anyway.
   [[nodiscard]] bool HasLeft() const;
 
-  /// Whether all clients must have keys. Then a leader refuses writes without an author.
-  void RequireAuthors(bool required) { requests_.RequireAuthors(required); }
-  /// The clients of the cluster file, by whose prefixes a leader judges the ends of leases.
-  void SetCallers(const std::vector<api::Caller>& callers) { requests_.SetCallers(callers); }
+  /// Returns who may call this node, by the file and the applied users. Never null.
+  [[nodiscard]] const access::CallerTablePtr& callers() const { return core_.callers; }
+  void SetFileAccess(access::FileAccess file);
+  /// Reports that the state has applied a read point, so that its users are current.
+  void AdmitUsers();
+  /// Returns true if the log has blocks after a change of users that is not applied yet.
+  [[nodiscard]] bool HasBlocksBeyondUsers() const {
+    const Slot change = core_.FirstUnappliedUserChange();
+    return change != 0 && change < core_.log().tip();
+  }
+  /// Returns true if all peers that this node hears have applied the slot.
+  [[nodiscard]] bool HavePeersApplied(Slot slot) const;
 
   /// Stands for election now, even if another node leads. Agreement must tolerate any number of
   /// candidates at any time, although R8 rarely lets a node stand. Does nothing without a vote.

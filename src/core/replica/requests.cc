@@ -166,7 +166,7 @@ std::vector<Token> Waiting::Overdue(Micros now, Micros park, Micros expire, std:
   return tokens;
 }
 
-void Proposals::Add(const Origin& origin, const Request& request) {
+void Proposals::Add(const Origin& origin, const Request& request, api::UsersRevision checked_at) {
   const auto [open, is_new] = open_.try_emplace({request.client, request.sequence});
   auto& origins = open->second.origins;
   if (std::ranges::find(origins, origin) == origins.end()) {
@@ -174,6 +174,7 @@ void Proposals::Add(const Origin& origin, const Request& request) {
   }
   if (is_new) {
     open->second.what = api::NameOf(request.op) + " " + request.key;
+    open->second.checked_at = checked_at;
     load_.Add(request.author, chain::EncodedSize(request));
     queue_.push_back(request);
   }
@@ -184,7 +185,8 @@ std::vector<Request> Proposals::TakeBatch(Slot slot, std::size_t max_requests,
   CAIRN_CHECK(slot > 0, "the genesis block has no requests of clients");
   std::vector<Request> batch;
   std::size_t bytes = 0;
-  while (!queue_.empty() && batch.size() < max_requests) {
+  while (!queue_.empty() && batch.size() < max_requests &&
+         (batch.empty() || batch.back().op != Op::kAuth)) {
     Request& next = queue_.front();
     const std::size_t size = chain::EncodedSize(next);
     const std::size_t cost = size + load(next);

@@ -42,6 +42,7 @@ struct WaitingRequest {
   std::uint32_t in_play = 0;  ///< Forwards that may still lead to its application.
   std::optional<api::LeaseCall> lease = {};    ///< For questions about leases, which are reads.
   std::optional<api::ManageCall> manage = {};  ///< For calls of admins, which travel like reads.
+  api::UsersRevision checked_at = 0;           ///< See Sender.
 };
 
 class Waiting {
@@ -107,11 +108,15 @@ struct Origin {
 class Proposals {
  public:
   /// Queues the request, or only adds the origin if the same request is already open.
-  void Add(const Origin& origin, const Request& request);
+  void Add(const Origin& origin, const Request& request, api::UsersRevision checked_at = 0);
+  /// Returns Sender::checked_at of the request's first copy. Requires: the request is open.
+  [[nodiscard]] api::UsersRevision CheckedAt(const Request& request) const {
+    return open_.at({request.client, request.sequence}).checked_at;
+  }
   /// What a request costs those who apply it beyond its own size, as bytes of a block.
   using Load = std::function<std::size_t(const Request&)>;
-  /// Takes requests for the block at `slot`, at least one if any waits, up to the limits. Requires:
-  /// slot > 0.
+  /// Takes requests for the block at `slot`, at least one if any waits, up to the limits. A kAuth
+  /// request ends the batch. Requires: slot > 0.
   std::vector<Request> TakeBatch(
       Slot slot, std::size_t max_requests, std::size_t max_bytes,
       const Load& load = [](const Request& request) { return api::ApplyCost(request); });
@@ -143,6 +148,7 @@ class Proposals {
     std::string what;
     Slot slot = 0;  // 0: queued
     std::vector<Origin> origins;
+    api::UsersRevision checked_at = 0;
   };
 
   std::deque<Request> queue_;
@@ -160,6 +166,7 @@ class Reads {
     std::optional<api::LeaseCall> lease = {};
     Author author = {};
     std::optional<api::ManageCall> manage = {};
+    api::UsersRevision checked_at = 0;  ///< See Sender.
     Slot slot = 0;  ///< Once it is confirmed: the state must have reached this slot.
   };
   /// Whether answers may be sent to the node now.

@@ -28,11 +28,12 @@ BlockPtr Replica::Seal(std::vector<Request> requests) {
 bool Replica::MaySeal() const {
   const paxos::Log& log = core_.log();
   // During a commit, requests collect for one larger block, which could not be decided any sooner.
+  // Writes wait until a change of users is applied, because they are fenced by the applied users.
   return core_.leader && !writing_since_ && !handover_.active() && !changes_.IsPausingWrites() &&
          core_.IsFormed() && requests_.HasQueuedWrites() && disks_.MayLead() &&
          log.tip() - log.decided() < core_.options.max_slots_in_flight &&
          !core_.machine->paused() && backpressure().MaySeal() &&
-         NextBlockHasVersion(core_, core_.options.floor);
+         NextBlockHasVersion(core_, core_.options.floor) && core_.FirstUnappliedUserChange() == 0;
 }
 
 void Replica::SealBlocks() {

@@ -28,13 +28,15 @@ ClusterVersion SupportedVersionOf(const Core& core, NodeId node) {
   return core.election.Linked(node, core.now) ? core.election.Last(node)->speaks : 0;
 }
 
-Request FirstTableRequest(const Core& core, Members voters, const Author& author) {
+Request FirstTableRequest(const Core& core, Members voters, ClusterVersion version,
+                          const Author& author) {
   for (Member& voter : voters.entries) {
     const auto listed = std::ranges::find(core.listed(), voter.id, &Member::id);
     // An entry may stay without an address, and nodes then use their own cluster files. No real
     // host name exceeds the limit, and acceptors would refuse a table with a longer one.
     if (listed != core.listed().end() && listed->address.host.size() <= kMaxHostBytes) {
       voter.address = listed->address;
+      voter.address.name = version >= kSixthVersion ? listed->address.name : "";
     }
   }
   return MakeMembersRequest({.entries = std::move(voters.entries)}, author);
@@ -43,13 +45,14 @@ Request FirstTableRequest(const Core& core, Members voters, const Author& author
 }  // namespace
 
 std::vector<Request> FormingRequests(const Core& core, const Incarnations& all) {
-  const ClusterVersion version = core.options.floor;
+  const ClusterVersion version = std::max(
+      core.options.floor, std::min(core.options.max_forming_version, VersionSupportedByAll(core)));
   std::vector<Request> requests = {MakeFormRequest(all)};
   if (version > kFirstVersion) {
     requests.push_back(MakeVersionRequest(version));
   }
   if (version >= kFourthVersion) {
-    requests.push_back(FirstTableRequest(core, MembersFromIncarnations(all), {}));
+    requests.push_back(FirstTableRequest(core, MembersFromIncarnations(all), version, {}));
   }
   return requests;
 }
@@ -58,7 +61,7 @@ std::vector<Request> UpgradingRequests(const Core& core, ClusterVersion version,
                                        const Author& author) {
   std::vector<Request> requests = {MakeVersionRequest(version, author)};
   if (LacksMemberTable(core, version)) {
-    requests.push_back(FirstTableRequest(core, core.members(), author));
+    requests.push_back(FirstTableRequest(core, core.members(), version, author));
   }
   return requests;
 }
@@ -87,8 +90,9 @@ Status CheckVersion(const Request& request, ClusterVersion version) {
   const ClusterVersion needed = RequiredVersion(request);
   return needed <= version
              ? Status::Ok()
-             : NeedsVersionError(api::IsTransaction(request.op) ? "a request of more than 1 MiB"
-                                                                : "a value of more than 1 MiB",
+             : NeedsVersionError(request.op == Op::kAuth          ? "a change of users"
+                                 : api::IsTransaction(request.op) ? "a request of more than 1 MiB"
+                                                                  : "a value of more than 1 MiB",
                                  needed);
 }
 

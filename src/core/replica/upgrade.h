@@ -1,6 +1,7 @@
 #pragma once
-// Checks and raises the cluster version (base/common/version.h). A cluster forms at Options::floor,
-// and a leader raises an older cluster to that version before it seals a write. A higher version
+// Checks and raises the cluster version (base/common/version.h). A cluster forms at the newest
+// version that all its nodes support, and a leader raises an older cluster to Options::floor before
+// it seals a write. A higher version
 // needs an admin's command and the support of all nodes. A node accepts no block of a version that
 // it does not support.
 

@@ -108,6 +108,13 @@ api::HeadCall Take(wire::HeadCall* from, FieldCheck& check) {
   return head;
 }
 
+api::UsersCall Take(const wire::UsersCall& from, FieldCheck& check) {
+  check.Require(from.user().size() <= kMaxKeyBytes && from.role().size() <= kMaxKeyBytes,
+                "it names a user or role of more than 4 KiB");
+  return {.user = from.has_user() ? std::optional(from.user()) : std::nullopt,
+          .role = from.has_role() ? std::optional(from.role()) : std::nullopt};
+}
+
 api::BackupCall Take(const wire::BackupCall& from, FieldCheck& check) {
   check.Require(wire::BackupCall::Step_IsValid(from.step()),
                 "it asks for what this version does not know");
@@ -170,6 +177,8 @@ Result<api::CallBody> TakeBody(wire::Call& call, FieldCheck& check) {
       return api::CallBody(Take(call.mutable_range(), check));
     case wire::Call::kManage:
       return api::CallBody(CheckedManage(call.manage(), check));
+    case wire::Call::kUsers:
+      return api::CallBody(Take(call.users(), check));
     case wire::Call::kReload:
       return api::CallBody(api::ReloadCall{});
     case wire::Call::kStatus:

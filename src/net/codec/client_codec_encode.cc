@@ -71,6 +71,15 @@ void Put(const api::StatusCall& from, wire::Call& call) {
 }
 void Put(const api::ManageCall& from, wire::Call& call) { Fill(from, call.mutable_manage()); }
 void Put(const api::ReloadCall& /*from*/, wire::Call& call) { call.mutable_reload(); }
+void Put(const api::UsersCall& from, wire::Call& call) {
+  wire::UsersCall* to = call.mutable_users();
+  if (from.user) {
+    to->set_user(*from.user);
+  }
+  if (from.role) {
+    to->set_role(*from.role);
+  }
+}
 void Put(const api::ChainCall& from, wire::Call& call) {
   wire::ChainCall* to = call.mutable_chain();
   to->set_first(from.first);

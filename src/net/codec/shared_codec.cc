@@ -368,6 +368,7 @@ void Fill(const MemberAddress& from, wire::MemberAddress* to) {
   to->set_peer_port(from.peer_port);
   to->set_http_port(from.http_port);
   to->set_etcd_port(from.etcd_port);
+  to->set_name(from.name);
   if (from.key != LinkKey{}) {
     to->set_key(ToBytes(Hash{from.key}));
   }
@@ -379,12 +380,14 @@ MemberAddress CheckedAddress(const wire::MemberAddress& from, FieldCheck& check)
     return static_cast<std::uint16_t>(number);
   };
   check.Require(from.host().size() <= kMaxHostBytes, "it names a host of more than 255 bytes");
+  check.Require(from.name().size() <= kMaxMemberNameBytes, "it has a name of more than 64 bytes");
   return {.host = from.host().substr(0, kMaxHostBytes),
           .client_port = port(from.client_port()),
           .peer_port = port(from.peer_port()),
           .http_port = port(from.http_port()),
           .etcd_port = port(from.etcd_port()),
-          .key = CheckedHashOrNone(from.key(), check).value_or(Hash{}).bytes};
+          .key = CheckedHashOrNone(from.key(), check).value_or(Hash{}).bytes,
+          .name = from.name().substr(0, kMaxMemberNameBytes)};
 }
 
 void Fill(const api::ManageCall& from, wire::ManageCall* to) {
@@ -401,6 +404,7 @@ void Fill(const api::ManageCall& from, wire::ManageCall* to) {
   }
   to->set_learner(from.learner);
   to->set_if_ready(from.if_ready);
+  to->set_reserves(from.reserves);
 }
 
 api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
@@ -419,7 +423,8 @@ api::ManageCall CheckedManage(const wire::ManageCall& from, FieldCheck& check) {
       .slot = CheckedSlot(from.slot(), check),
       .address = CheckedAddress(from.address(), check),
       .learner = from.learner(),
-      .if_ready = from.if_ready()};
+      .if_ready = from.if_ready(),
+      .reserves = from.reserves()};
 }
 
 api::Answer CheckedAnswer(wire::Answer* from, FieldCheck& check) {

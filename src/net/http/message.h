@@ -10,15 +10,16 @@
 #include <utility>
 #include <vector>
 
+#include "base/keys/authority.h"
+
 namespace cairn::net::http {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
 /// A client whose certificate the server has verified.
 struct Peer {
-  std::string name = {};       ///< The certificate's first common name: arbitrary bytes.
-  std::size_t name_count = 0;  ///< The number of common names.
-  std::string remote = {};     ///< The client's IP address.
+  keys::CertificateIdentity certificate = {};
+  std::string remote = {};  ///< The client's IP address.
 };
 
 struct Request {

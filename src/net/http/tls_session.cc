@@ -13,18 +13,7 @@ namespace cairn::net::http {
 namespace {
 
 Peer PeerOf(const SSL* session, const X509* certificate) {
-  Peer peer;
-  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
-  for (int at = -1; (at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;) {
-    if (++peer.name_count > 1) {
-      continue;
-    }
-    unsigned char* name = nullptr;
-    const int size = ::ASN1_STRING_to_UTF8(
-        &name, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
-    peer.name.assign(name, name + std::max(size, 0));
-    OPENSSL_free(name);
-  }
+  Peer peer{keys::IdentityOf(certificate)};
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   const bool is_known =
@@ -62,8 +51,9 @@ std::string DescribeVerifyError(const X509_STORE_CTX* store_context) {
 }  // namespace
 
 std::string DescribeRefusedCertificate(const Peer& peer, const std::string& reason) {
-  return "refused the certificate " + (peer.name_count == 0 ? "" : text::Quote(peer.name) + " ") +
-         "from " + peer.remote + ": " + reason;
+  const std::optional<std::string>& name = peer.certificate.common_name;
+  return "refused the certificate " + (name ? text::Quote(*name) + " " : "") + "from " +
+         peer.remote + ": " + reason;
 }
 
 TlsSession::TlsSession(const TlsIdentity& identity, int fd,

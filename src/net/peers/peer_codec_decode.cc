@@ -73,7 +73,8 @@ paxos::Heartbeat Take(const wire::Heartbeat& from, FieldCheck& check) {
           .was_stuck = from.was_stuck(),
           .is_test = from.padding().size() >= kLargeMessageBytes,
           .digests = CheckedDigests(from.digests(), check),
-          .lacks_cluster_key = from.lacks_cluster_key()};
+          .lacks_cluster_key = from.lacks_cluster_key(),
+          .applied = CheckedSlot(from.applied(), check)};
 }
 
 paxos::Prepare Take(const wire::Prepare& from, FieldCheck& check) {
@@ -179,7 +180,9 @@ replica::TellAges Take(const wire::TellAges& from, FieldCheck& check) {
 }
 
 replica::ForwardWrite Take(wire::ForwardWrite* from, FieldCheck& check) {
-  return {.token = from->token(), .request = CheckedRequest(from->mutable_request(), check)};
+  return {.token = from->token(),
+          .request = CheckedRequest(from->mutable_request(), check),
+          .checked_at = from->checked_at()};
 }
 
 replica::ForwardRead Take(wire::ForwardRead* from, FieldCheck& check) {
@@ -192,7 +195,8 @@ replica::ForwardRead Take(wire::ForwardRead* from, FieldCheck& check) {
           .author = CheckedAuthor(from->author(), check),
           .manage = from->has_manage() ? std::optional(CheckedManage(from->manage(), check))
                                        : std::nullopt,
-          .promised = CheckedBallot(from->promised(), check)};
+          .promised = CheckedBallot(from->promised(), check),
+          .checked_at = from->checked_at()};
 }
 
 replica::ForwardAnswer Take(wire::ForwardAnswer* from, FieldCheck& check) {

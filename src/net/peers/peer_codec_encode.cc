@@ -75,6 +75,7 @@ void Put(const paxos::Heartbeat& from, PeerMessage& message, BlockLoan& /*loan*/
   to->set_kept(from.kept);
   to->set_wall(from.wall);
   to->set_lacks_cluster_key(from.lacks_cluster_key);
+  to->set_applied(from.applied);
   to->set_tests_links(true);  // Without it, a node of 0.7.0 does not test the link.
   to->set_stuck(from.stuck);
   to->set_wanted_test(from.wanted_test);
@@ -201,12 +202,14 @@ void Put(const replica::ForwardWrite& from, PeerMessage& message, BlockLoan& /*l
   wire::ForwardWrite* to = message.mutable_forward_write();
   to->set_token(from.token);
   Fill(from.request, to->mutable_request());
+  to->set_checked_at(from.checked_at);
 }
 
 void Put(const replica::ForwardRead& from, PeerMessage& message, BlockLoan& /*loan*/) {
   wire::ForwardRead* to = message.mutable_forward_read();
   to->set_token(from.token);
   to->set_key(from.key);
+  to->set_checked_at(from.checked_at);
   if (from.lease) {
     to->mutable_lease()->set_id(from.lease->id);
     to->mutable_lease()->set_renew(from.lease->renew);

@@ -8,8 +8,8 @@
 
 #include "api/transmissions.h"
 #include "base/system/clock.h"
+#include "core/access/session_id.h"
 #include "node/observe/trace_details.h"
-#include "node/ports/session_id.h"
 
 namespace cairn::node {
 namespace {
@@ -164,7 +164,7 @@ void Trace::RecordCall(engine::InboundCall* call) {
   engine::ReturnAddress& from = call->address;
   from.is_traced = true;
   std::string& id = open_writes_[{from.port, from.connection, from.call_id}];
-  id = RequestId(ports::SessionOf(call->author(), request.client), request.sequence);
+  id = RequestId(access::SessionOf(call->author(), request.client), request.sequence);
   Append({.type = TraceEventType::kRequest, .detail = RequestDetail(id, request)});
 }
 

@@ -11,9 +11,9 @@
 #include "api/ops/op.h"
 #include "base/common/check.h"
 #include "base/common/limits.h"
+#include "base/common/return_if_error.h"
 #include "base/system/clock.h"
 #include "net/http/tls.h"
-#include "node/ports/certified_name.h"
 
 namespace cairn::ports {
 namespace {
@@ -26,6 +26,14 @@ constexpr std::size_t kMaxUndeliveredBytes = std::size_t{16} << 20;
 constexpr std::size_t kMinCountedReplyBytes = 4096;
 // With this many withdrawn calls still unanswered, new calls wait.
 constexpr std::size_t kMaxWithdrawnCalls = std::size_t{16} << 10;
+
+/// Stands for a client without credentials in a cluster with keys.
+const CallerPtr& AnonymousCaller() {
+  static const CallerPtr caller = std::make_shared<const api::Caller>(api::Caller{
+      "nobody",
+      std::make_shared<const api::Rights>(api::Rights{.description = "no credentials were sent"})});
+  return caller;
+}
 
 std::size_t CountedReplyBytes(const api::ReplyBody& reply) {
   std::size_t bytes = 0;
@@ -80,7 +88,9 @@ void MoveBatch(std::vector<Item>* from, std::vector<Item>* to) {
 Bridge::Bridge(const Options& options)
     : options_(options),
       event_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      last_turn_(system::MonotonicNow()) {
+      last_turn_(system::MonotonicNow()),
+      callers_(std::make_shared<const access::CallerTable>(access::FileAccess{}, api::Users{},
+                                                           access::Startup::kDone, 0)) {
   CAIRN_CHECK(event_fd_ >= 0, "a start has descriptors to spare");
 }
 
@@ -89,8 +99,14 @@ Bridge::~Bridge() {
   ::close(event_fd_);
 }
 
+access::CallerTablePtr Bridge::callers() const {
+  const std::lock_guard lock(mutex_);
+  return callers_;
+}
+
 bool Bridge::IsAllowed(const CallerPtr& caller, const api::CallBody& call) const {
-  return !options_.has_keys || callers_.IsAllowed(caller, call);
+  const CallerPtr current = caller == nullptr ? AnonymousCaller() : callers()->Current(caller);
+  return !options_.has_keys || (current != nullptr && api::CheckPermission(*current, call).ok());
 }
 
 NodeFacts Bridge::facts() const {
@@ -105,14 +121,19 @@ Micros Bridge::TimeSinceLastTurn() const {
 
 // The loop's thread.
 
-Result<CallerPtr> Bridge::CallerForCertificate(const net::http::Request& request) const {
-  const Result<std::string> name = CertifiedName(request);
-  if (CallerPtr caller = name.ok() ? callers_.ForName(name.value()) : nullptr) {
+Result<CallerPtr> Bridge::Authenticate(const net::http::Request& request,
+                                       const std::string& token) const {
+  const access::CallerTablePtr table = callers();
+  if (!token.empty() || request.peer == nullptr) {
+    CAIRN_RETURN_IF_ERROR(CheckHasCertificate(*table, request.peer != nullptr));
+    return token.empty() ? Status::Denied(kNoCredentialsMessage) : CallerForToken(*table, token);
+  }
+  Result<CallerPtr> caller = CallerForCertificate(*table, request);
+  if (caller.status().code() != Code::kDenied) {
     return caller;
   }
-  const std::string line = net::http::DescribeRefusedCertificate(
-      *request.peer, name.ok() ? "no [[client]] table of the node's cluster file has this name"
-                               : name.status().message());
+  const std::string line =
+      net::http::DescribeRefusedCertificate(*request.peer, caller.status().message());
   denial_log_.Warn(line);
   return Status::Denied(line);
 }
@@ -122,7 +143,7 @@ Bridge::Ticket Bridge::Send(const CallerPtr& caller, const void* connection,
   LoopSide& side = loop_side_;
   InboundCall inbound{.address = {},
                       .body = call,
-                      .caller = caller,
+                      .caller = caller == nullptr && options_.has_keys ? AnonymousCaller() : caller,
                       .remote = DescribeRemote(connection),
                       .awaits_apply = options_.awaits_apply,
                       .needs_authors = options_.needs_authors,
@@ -263,6 +284,11 @@ void Bridge::Deliver() {
 
 // The node's thread.
 
+void Bridge::SetCallers(const access::CallerTablePtr& callers) {
+  const std::lock_guard lock(mutex_);
+  callers_ = callers;
+}
+
 void Bridge::SetFacts(const NodeFacts& facts) {
   const std::lock_guard lock(mutex_);
   if (facts.revision != facts_.revision) {
@@ -305,13 +331,10 @@ void Bridge::DrainInbox() {
   node_side_.batch.interruptions.clear();
 }
 
-bool Bridge::Admit(InboundCall* call) {
-  if (node_side_.open[call->address.connection].withdrawn) {
-    QueueReply(call->address, api::Answer{});
+bool Bridge::Admit(const InboundCall& call) {
+  if (node_side_.open[call.address.connection].withdrawn) {
+    QueueReply(call.address, api::Answer{});
     return false;
-  }
-  if (options_.has_keys && call->caller != InternalCaller()) {
-    call->caller = callers_.Current(call->caller);
   }
   return true;
 }
@@ -321,7 +344,7 @@ std::optional<InboundCall> Bridge::Next() {
   while (!node_side_.calls.empty()) {
     std::optional<InboundCall> call(std::move(node_side_.calls.front()));
     node_side_.calls.pop_front();
-    if (Admit(&*call)) {
+    if (Admit(*call)) {
       if (call->remote.empty()) {
         call->remote = "an HTTP port";
       }
@@ -364,17 +387,10 @@ void Bridge::ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve
     const bool has_waited = !node_side_.parked.empty() && !is_full() &&
                             (node_side_.prefers_parked || node_side_.deferred.empty());
     InboundCall call = (has_waited ? node_side_.parked : node_side_.deferred).Pop();
-    const CallerPtr before = call.caller;
-    if (!Admit(&call)) {
+    if (!Admit(call)) {
       continue;
     }
-    // A watch may have waited for a minute since the node checked its permission.
-    const Status allowed =
-        call.caller == before ? Status::Ok() : api::CheckPermission(*call.caller, call.body);
-    if (!allowed.ok()) {
-      QueueReply(call.address, api::AnswerFromStatus(allowed));
-    } else if (!has_waited && NeedsReplyCapacity(call) &&
-               (is_full() || !node_side_.parked.empty())) {
+    if (!has_waited && NeedsReplyCapacity(call) && (is_full() || !node_side_.parked.empty())) {
       node_side_.parked.Push(std::move(call));
     } else {
       bytes += serve(call);

@@ -22,7 +22,7 @@
 #include "net/http/loop.h"
 #include "net/http/message.h"
 #include "net/wire/warn_limiter.h"
-#include "node/ports/caller_table.h"
+#include "node/ports/authenticate.h"
 #include "node/ports/client_port.h"
 
 namespace cairn::ports {
@@ -60,18 +60,10 @@ class Bridge : public ClientPort {
   // Thread-safe.
   [[nodiscard]] net::http::Loop& loop() { return loop_; }
   [[nodiscard]] bool has_keys() const { return options_.has_keys; }
-  /// Returns the client that has this token, or null.
-  [[nodiscard]] CallerPtr CallerForToken(const std::string& token) const {
-    return callers_.ForToken(token);
-  }
-  /// Like CallerForToken, but also accepts a login token of etcd's API (base/keys/login_token.h).
-  [[nodiscard]] CallerPtr CallerForLogin(const std::string& token) const {
-    return callers_.ForLogin(token);
-  }
+  /// Returns a table at least as new as the state of any reply. Never null.
+  [[nodiscard]] access::CallerTablePtr callers() const;
   /// Checks the caller's current permissions. The node checks them again when it serves the call.
   [[nodiscard]] bool IsAllowed(const CallerPtr& caller, const api::CallBody& call) const;
-  /// Returns a number that changes whenever permissions may have changed.
-  [[nodiscard]] std::uint64_t callers_version() const { return callers_.version(); }
   /// Returns a state at least as new as that of any reply; all zero before the node's first turn.
   [[nodiscard]] NodeFacts facts() const;
   /// Returns the time since the node's event loop last ticked this port.
@@ -80,9 +72,10 @@ class Bridge : public ClientPort {
   [[nodiscard]] Micros revision_changed_at() const { return revision_changed_at_; }
 
   // Only for the thread of loop().
-  /// Returns the client that the request's certificate names. Otherwise logs the reason and returns
-  /// kDenied. Requires: `request.peer` is not null.
-  [[nodiscard]] Result<CallerPtr> CallerForCertificate(const net::http::Request& request) const;
+  /// Returns the owner of `token`, or of the request's certificate if the token is empty. The
+  /// errors are those of authenticate.h, and a refused certificate is logged.
+  [[nodiscard]] Result<CallerPtr> Authenticate(const net::http::Request& request,
+                                               const std::string& token) const;
   /// Submits a call. The node applies the permissions that the caller has when the call is served.
   /// `has_reservation` means that the receiver has reserved capacity for the reply. The call then
   /// does not wait for other receivers, which may themselves be waiting for that capacity.
@@ -108,7 +101,7 @@ class Bridge : public ClientPort {
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) override;
-  void SetCallers(Callers callers, bool /*plain_links*/) override { callers_.Set(callers); }
+  void SetCallers(const access::CallerTablePtr& callers) override;
   void SetFormed(const Hash& /*block_1*/) override {}
   void SetFacts(const NodeFacts& facts) override;
   void ListInterrupted(std::vector<ReturnAddress>* calls) override;
@@ -191,8 +184,8 @@ class Bridge : public ClientPort {
 
   void DrainInbox();
   [[nodiscard]] bool IsAheadOfLoop() const;
-  /// Refreshes the caller's permissions. Answers a withdrawn call and returns false.
-  [[nodiscard]] bool Admit(InboundCall* call);
+  /// Answers a withdrawn call and returns false.
+  [[nodiscard]] bool Admit(const InboundCall& call);
   void QueueReply(const ReturnAddress& to, api::ReplyBody&& reply);
 
   const Options options_;
@@ -206,11 +199,11 @@ class Bridge : public ClientPort {
   std::atomic<Micros> last_turn_;
   std::atomic<Micros> revision_changed_at_ = 0;
   std::atomic<bool> has_batch_ = false;
-  mutable std::mutex mutex_;  // Guards the next three members.
+  mutable std::mutex mutex_;  // Guards the next four members.
   CallBatch inbox_;
   std::vector<OutboundReply> replies_;
   NodeFacts facts_;
-  CallerTable callers_;
+  access::CallerTablePtr callers_;
   mutable net::WarnLimiter denial_log_{options_.warn};  // Only for the loop's thread.
   net::http::Loop loop_;
 };

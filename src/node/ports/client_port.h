@@ -19,12 +19,12 @@
 #include "api/call.h"
 #include "api/permission.h"
 #include "base/common/status.h"
-#include "base/keys/key.h"
 #include "core/engine/clients.h"
 #include "net/wire/port.h"
 
 namespace cairn::ports {
 
+using api::CallerPtr;
 using engine::InboundCall;
 using engine::ReturnAddress;
 
@@ -54,9 +54,6 @@ struct NodeFacts {
   friend bool operator==(const NodeFacts&, const NodeFacts&) = default;
 };
 
-/// The known clients, by public key.
-using Callers = std::map<keys::PublicKey, std::shared_ptr<const api::Caller>>;
-
 /// Observes the reply to a traced call. `is_awaited` is false if the client has disconnected or has
 /// withdrawn the call.
 using ReplyObserver =
@@ -69,10 +66,8 @@ class ClientPort : public net::Port, public engine::Clients {
   virtual std::optional<InboundCall> Next() = 0;
   /// Overrides the method of both base classes.
   void Flush() override {}
-  /// Replaces the known clients, and disconnects those that are gone or whose permissions have
-  /// changed. `plain_links` also accepts clients without keys. If the cluster has keys, the port
-  /// answers no client until this is first called; otherwise this has no effect.
-  virtual void SetCallers(Callers callers, bool plain_links) = 0;
+  /// If the cluster has keys, the port answers no client until this is first called.
+  void SetCallers(const access::CallerTablePtr& callers) override = 0;
   /// Appends a message for each listening socket that could not be opened yet.
   virtual void ListOutages(std::vector<std::string>* /*notes*/) const {}
   /// Makes later frames also identify the cluster by the hash of its block 1.

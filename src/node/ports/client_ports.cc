@@ -71,9 +71,9 @@ void ClientPorts::ReplyWithRange(const ReturnAddress& to, api::RangePart&& part)
   ports_[to.port]->ReplyWithRange(to, std::move(part));
 }
 
-void ClientPorts::SetCallers(Callers callers, bool plain_links) {
+void ClientPorts::SetCallers(const access::CallerTablePtr& callers) {
   for (const auto& port : ports_) {
-    port->SetCallers(callers, plain_links);
+    port->SetCallers(callers);
   }
 }
 

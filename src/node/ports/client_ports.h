@@ -31,7 +31,7 @@ class ClientPorts : public ClientPort {
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
   void ReplyWithRange(const ReturnAddress& to, api::RangePart&& part) override;
-  void SetCallers(Callers callers, bool plain_links) override;
+  void SetCallers(const access::CallerTablePtr& callers) override;
   void ListOutages(std::vector<std::string>* notes) const override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;

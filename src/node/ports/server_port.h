@@ -18,8 +18,8 @@ namespace cairn::ports {
 
 class ServerPort : public Bridge {
  public:
-  void SetCallers(Callers callers, bool plain_links) override {
-    Bridge::SetCallers(std::move(callers), plain_links);
+  void SetCallers(const access::CallerTablePtr& callers) override {
+    Bridge::SetCallers(callers);
     server_->Start();
   }
   void ListOutages(std::vector<std::string>* notes) const override {

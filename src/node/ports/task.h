@@ -65,6 +65,7 @@ class Task final : private Bridge::Receiver {
   void Stop();
 
   [[nodiscard]] const CallerPtr& caller() const { return caller_; }
+  void SetCaller(CallerPtr caller) { caller_ = std::move(caller); }
   /// Returns the session for the caller's writes.
   [[nodiscard]] ops::Session* session() const;
 
@@ -83,7 +84,7 @@ class Task final : private Bridge::Receiver {
   void Release();
 
   Runner* const runner_;
-  const CallerPtr caller_;
+  CallerPtr caller_;
   const void* const connection_;
   const bool has_deadline_;
   ops::Op* op_ = nullptr;

@@ -1,34 +1,21 @@
 #include "node/service/access_control.h"
 
 #include "api/operation.h"
-#include "node/ports/session_id.h"
+#include "base/text/text.h"
+#include "core/engine/authorize.h"
 
 namespace cairn::node {
 
-Status AccessControl::Authorize(engine::InboundCall* call) {
-  auto* write = std::get_if<api::Write>(&call->body);
-  auto* lease = std::get_if<api::LeaseCall>(&call->body);
-  if (lease != nullptr) {
-    lease->owner = {};
-  }
+Status AccessControl::Authorize(const access::CallerTable& callers, engine::InboundCall* call) {
+  Status allowed = engine::Authorize(callers, call);
   if (call->caller == nullptr) {
-    if (write != nullptr) {
-      write->request.author = {};
-      write->request.own_leases = false;
-    }
-    return Status::Ok();
+    return allowed;
   }
-  const api::Caller& caller = *call->caller;
-  const auto describe_caller = [&] { return "\"" + caller.name + "\" at " + call->remote; };
-  if (write != nullptr) {
-    // Any put may retry a put that was made conditional before a reload, or on another node.
-    const Op sent = write->request.op;
-    if (api::AddAppendConditions(caller, &write->request) || !write->request.key.empty()) {
-      call->address.unconditional_op = sent;
-    }
-  }
-  Status allowed = api::CheckPermission(caller, call->body);
-  if (!allowed.ok()) {
+  const auto describe_caller = [call] {
+    return text::Quote(call->caller->name) + " at " + call->remote;
+  };
+  const auto* const write = std::get_if<api::Write>(&call->body);
+  if (allowed.code() == Code::kDenied) {
     ++denied_;
     denial_log_.Warn("refused " + describe_caller() + ": " + allowed.message());
   } else if (std::holds_alternative<api::FaultCall>(call->body)) {
@@ -37,17 +24,8 @@ Status AccessControl::Authorize(engine::InboundCall* call) {
     command_log_.Warn(describe_caller() + " reloads the keys and clients");
   } else if (std::holds_alternative<api::ManageCall>(call->body)) {
     command_log_.Warn(describe_caller() + " manages the cluster");
-  } else if (auto* trace = std::get_if<api::TraceCall>(&call->body)) {
-    // A replay shows all clients' writes.
-    trace->kinds &= caller.is_limited() ? ~api::kTraceReplay : ~0U;
-  } else if (auto* receipt = std::get_if<api::ReceiptCall>(&call->body)) {
-    receipt->client = ports::SessionOf(caller.author, receipt->client);
-  } else if (write != nullptr) {
-    write->request.author = caller.author;
-    write->request.client = ports::SessionOf(caller.author, write->request.client);
-    write->request.own_leases = caller.is_limited() && api::RefersToLease(write->request);
-  } else if (lease != nullptr && caller.is_limited()) {
-    lease->owner = caller.author;
+  } else if (write != nullptr && write->request.op == Op::kAuth) {
+    command_log_.Warn(describe_caller() + " changes users or roles");
   }
   return allowed;
 }

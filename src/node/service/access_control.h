@@ -1,6 +1,5 @@
 #pragma once
-// Checks the permissions of client calls, and sets the author under which a write enters the chain.
-// Without keys, any client that connects may do anything, and writes have no author.
+// Authorizes new client calls (core/engine/authorize.h), and logs denials and admin commands.
 
 #include <cstdint>
 #include <functional>
@@ -17,8 +16,7 @@ class AccessControl {
   explicit AccessControl(const std::function<void(const std::string&)>& log)
       : denial_log_(log), command_log_(log) {}
 
-  /// Returns kDenied if the client lacks permission. Otherwise sets a write's author and session.
-  Status Authorize(engine::InboundCall* call);
+  Status Authorize(const access::CallerTable& callers, engine::InboundCall* call);
   /// Changes the answer to kDenied if a condition that Authorize added to an append has failed.
   /// Every answer to a write must pass through here.
   void TranslateAnswer(const engine::ReturnAddress& to, api::Answer* answer);

@@ -142,6 +142,7 @@ std::size_t ProofService::BeginHead(replica::Token token, const engine::InboundC
                                     Micros now) {
   return Begin({.from = call.address,
                 .call = std::get<api::HeadCall>(call.body),
+                .caller = call.caller,
                 .since = now,
                 .read_token = token});
 }
@@ -170,6 +171,15 @@ bool ProofService::OnReadPoint(const replica::LocalAnswer& answer, Micros now) {
 }
 
 void ProofService::Serve(Micros now, const std::function<bool()>& time_is_up) {
+  std::erase_if(pending_, [this](PendingProof& pending) {
+    const Status allowed = replica_->callers()->Recheck(
+        &pending.caller,
+        std::visit([](const auto& call) { return api::CallBody(call); }, pending.call));
+    if (!allowed.ok()) {
+      ReplyWith(pending, allowed);
+    }
+    return !allowed.ok();
+  });
   std::erase_if(pending_,
                 [&](PendingProof& pending) { return !time_is_up() && TryAnswer(pending, now); });
   if (replica_->statements().is_busy()) {

@@ -11,6 +11,7 @@
 #include "base/common/limits.h"
 #include "base/system/clock.h"
 #include "core/chain/block_format.h"
+#include "core/engine/authorize.h"
 #include "node/observe/trace_details.h"
 
 namespace cairn::node {
@@ -19,6 +20,7 @@ namespace {
 bool ReadsOrWritesKeys(const api::CallBody& call) {
   return std::holds_alternative<api::Write>(call) || std::holds_alternative<api::Read>(call) ||
          std::holds_alternative<api::StaleRead>(call) ||
+         std::holds_alternative<api::UsersCall>(call) ||
          std::holds_alternative<api::RangeCall>(call);
 }
 
@@ -110,7 +112,8 @@ void Service::DeliverLastTrace(const char* when) {
   const auto is_over = [&] { return system::MonotonicNow() >= until; };
   const auto serve = [&](engine::InboundCall& call) {
     const auto* const trace = std::get_if<api::TraceCall>(&call.body);
-    if (trace != nullptr && access_.Authorize(&call).ok()) {
+    if (trace != nullptr && access_.Authorize(*replica_->callers(), &call).ok()) {
+      engine::NarrowTrace(&call);
       port_->Reply(call.address, trace_->ServePoll(*trace, call.address));
       if (!trace_->IsPolled()) {
         until = std::min(until, system::MonotonicNow() + kSendTimeout);
@@ -142,7 +145,7 @@ void Service::HandleCalls(int max_calls, const std::function<bool()>& time_is_up
 }
 
 void Service::Handle(engine::InboundCall&& call) {
-  if (const Status allowed = access_.Authorize(&call); !allowed.ok()) {
+  if (const Status allowed = access_.Authorize(*replica_->callers(), &call); !allowed.ok()) {
     port_->Reply(call.address, api::AnswerFromStatus(allowed));
     return;
   }

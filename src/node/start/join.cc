@@ -135,7 +135,7 @@ Result<std::unique_ptr<StartupPort>> StartupPort::Open(const config::Cluster& cl
   identity.node = self;
   auto opened = ports::NativePort::Open(node::MakeNativePortOptions(cluster, identity));
   CAIRN_RETURN_IF_ERROR(opened.status());
-  opened.value()->SetCallers(node::MakeCallers(cluster), cluster.plain_links);
+  opened.value()->SetCallers(node::MakeStartupCallers(cluster));
   return std::unique_ptr<StartupPort>(
       new StartupPort(std::move(opened).value(), std::move(reason)));
 }

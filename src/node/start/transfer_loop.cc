@@ -111,7 +111,7 @@ class TransferLoop {
     auto port = ports::NativePort::Open(node::MakeNativePortOptions(cluster, identity));
     CAIRN_RETURN_IF_ERROR(port.status());
     port_ = std::move(port).value();
-    port_->SetCallers(node::MakeCallers(cluster, members), cluster.plain_links);
+    port_->SetCallers(node::MakeStartupCallers(cluster, members));
     return Status::Ok();
   }
 

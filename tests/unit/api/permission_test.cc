@@ -8,9 +8,9 @@
 namespace cairn::api {
 namespace {
 
-const Caller kReader{"eve", Role::kReader};
-const Caller kWriter{"bill", Role::kWriter, {"billing/", "shared/"}, {{1}}};
-const Caller kAdmin{"root", Role::kAdmin, {}, {{2}}};
+const Caller kReader = *MakeCaller({"eve", Role::kReader});
+const Caller kWriter = *MakeCaller({"bill", Role::kWriter, {"billing/", "shared/"}, {{1}}});
+const Caller kAdmin = *MakeCaller({"root", Role::kAdmin, {}, {{2}}});
 
 Write Put(const std::string& key) {
   Request request;
@@ -30,8 +30,9 @@ TEST(PermissionTest, AReaderWritesNothing) {
   EXPECT_TRUE(May(kReader, Read{"any"}));
   EXPECT_TRUE(May(kReader, RangeCall{}));
   EXPECT_TRUE(May(kReader, ChainCall{}));
-  EXPECT_TRUE(May({.name = "cron", .role = Role::kReader}, BackupCall{}));
-  EXPECT_FALSE(May({.name = "billing", .role = Role::kAdmin, .prefixes = {"a/"}}, BackupCall{}));
+  EXPECT_TRUE(May(*MakeCaller({.name = "cron", .role = Role::kReader}), BackupCall{}));
+  EXPECT_FALSE(May(*MakeCaller({.name = "billing", .role = Role::kAdmin, .prefixes = {"a/"}}),
+                   BackupCall{}));
   EXPECT_TRUE(May(kReader, LeaseCall{.id = 1}));
   EXPECT_FALSE(May(kReader, LeaseCall{.id = 1, .renew = true}));
   EXPECT_FALSE(May(kReader, Put("any")));
@@ -43,8 +44,10 @@ TEST(PermissionTest, AReaderWritesNothing) {
             "cluster file says so");
 }
 
-const Caller kAppender{
-    .name = "app", .role = Role::kWriter, .read_prefixes = {"conf/"}, .append_prefixes = {"log/"}};
+const Caller kAppender = *MakeCaller({.name = "app",
+                                      .role = Role::kWriter,
+                                      .read_prefixes = {"conf/"},
+                                      .append_prefixes = {"log/"}});
 
 TEST(PermissionTest, ReadAndAppendPrefixesGrantNothingElse) {
   for (const std::string key : {"conf/1", "log/1", "other"}) {

@@ -23,7 +23,7 @@ class AddEntryTest : public ::testing::Test {
     ASSERT_TRUE(InitKeys(path_).ok());
   }
   Status Write(NodeId id, const std::string& host) {
-    const Result<PlannedEntry> entry = PlanNodeEntry(LoadCluster(path_).value(), id, host);
+    const Result<PlannedEntry> entry = PlanNodeEntry(LoadCluster(path_).value(), id, {host});
     return entry.ok() ? WriteNodeEntry(path_, entry->node, key_) : entry.status();
   }
 

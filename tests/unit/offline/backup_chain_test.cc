@@ -133,7 +133,7 @@ TEST_F(BackupChainTest, TheNewClusterHasTheNodesOfTheFile) {
     EXPECT_EQ(made->version, kFloorVersion);
     EXPECT_EQ(made->nodes_before, (std::vector<NodeId>{1, 2, 3}));
     EXPECT_EQ(made->recoveries, (std::vector{std::pair(Slot{20}, made->closing_block->hash)}));
-    EXPECT_NE(ConsequencesText(made.value()).find("CHANGE from nodes 1, 2 and 3 to node"),
+    EXPECT_NE(ConsequencesText(made.value(), true).find("CHANGE from nodes 1, 2 and 3 to node"),
               std::string::npos);
     EXPECT_EQ(storage::ListNames(out_)->size(), nodes.size());
     for (const NodeId node : nodes) {

@@ -8,6 +8,7 @@
 #include "core/kv/store.h"
 #include "offline/import_input.h"
 #include "offline/import_rows.h"
+#include "offline/import_users.h"
 #include "tests/unit/formats/bolt/snapshot_sample.h"
 
 namespace cairn::offline {
@@ -32,6 +33,7 @@ class ImportSnapshotTest : public ::testing::Test {
         &source, [this](const std::string& fault) { faults_.push_back(fault); },
         [](const ImportCounts&) { return Status::Ok(); });
     remarks_ = source.remarks();
+    users_ = source.users();
     return counts;
   }
 
@@ -51,6 +53,7 @@ class ImportSnapshotTest : public ::testing::Test {
   kv::MemoryTable table_;
   std::vector<std::string> faults_;
   SnapshotRemarks remarks_;
+  SourceUsers users_;
 };
 
 TEST_F(ImportSnapshotTest, TheLastRecordOfAKeyIsItsState) {
@@ -108,15 +111,43 @@ TEST_F(ImportSnapshotTest, AllThatIsBeyondALimitIsNamedUnlessItWasReplaced) {
   EXPECT_PRED2(Says, faults_[2], "revision 5: key \"large\": the value has 1589249 bytes");
 }
 
+TEST_F(ImportSnapshotTest, KeepsUsersAndNamesEachOmission) {
+  const auto user = [](const std::string& name, const std::string& cost) {
+    const api::User entry{
+        .roles = {"gone", "reader", "root"},
+        .credentials = {.password_hash = "$2a$" + cost + "$" + std::string(53, '.')}};
+    return std::pair(name, bolt::EncodeUserRecord(name, entry));
+  };
+  const std::vector<api::Grant> grants = {{api::Grant::Access::kRead, "a", "b"},
+                                          {api::Grant::Access::kWrite, "c"}};
+  etcd_.buckets["authUsers"] = {user("web", "10"), user("slow", "15"), user("node1", "10"),
+                                user("ops", "10"), user("cairn:any-certificate", "10")};
+  etcd_.buckets["authRoles"] = {{"reader", bolt::EncodeRoleRecord("reader", grants)}};
+  ASSERT_TRUE(Read(Snapshot()).ok());
+  EXPECT_FALSE(users_.is_enabled);
+  etcd_.buckets["auth"]["authEnabled"] = "\x01";
+  ASSERT_TRUE(Read(Snapshot()).ok());
+  EXPECT_TRUE(users_.is_enabled);
+  const ImportedUsers imported = ConvertUsers(users_.users, {"ops"}, "");
+  EXPECT_EQ(imported.users_left_out,
+            (std::vector<std::string>{"cairn:any-certificate", "node1", "ops"}));
+  EXPECT_EQ(imported.passwords_left_out, std::vector<std::string>{"slow"});
+  EXPECT_EQ(imported.notes.size(), 4U);
+  EXPECT_EQ(imported.users.roles.at("reader").grants, grants);
+  EXPECT_EQ(imported.users.FindUser("web")->roles.size(), 2U);
+  EXPECT_TRUE(imported.users.FindUser("web")->credentials.token_hash.IsZero());
+  users_.users.users.at("ops").roles.erase("root");
+  EXPECT_FALSE(CheckNoRightsGained(users_.users, {{"ops", api::Role::kReader}}).ok());
+  EXPECT_TRUE(CheckNoRightsGained(users_.users, {{"ops", api::Role::kReader, {"a"}}}).ok());
+  EXPECT_TRUE(CheckNoRightsGained(users_.users, {{.name = "ops", .certificates = {{}}}}).ok());
+  EXPECT_TRUE(ConvertUsers(users_.users, {}, "why").users == api::Users{});
+}
+
 TEST_F(ImportSnapshotTest, SaysWhatItLeavesOut) {
-  etcd_.buckets["authUsers"] = {{"root", ""}, {"web", ""}};
-  etcd_.buckets["authRoles"] = {{"reader", ""}};
   etcd_.Create("orphan", "v", 2, 9);
   EXPECT_EQ(Read(bolt::testing::FileOf(etcd_.buckets)).status().code(), Code::kIntegrity);
   ASSERT_TRUE(Read(bolt::testing::FileOf(etcd_.buckets), /*may_lack_checksum=*/true).ok());
   EXPECT_FALSE(remarks_.has_checksum);
-  EXPECT_EQ(remarks_.users.names, (std::vector<std::string>{"root", "web"}));
-  EXPECT_EQ(remarks_.roles.names, (std::vector<std::string>{"reader"}));
   EXPECT_EQ(remarks_.orphans.names, (std::vector<std::string>{"orphan"}));
   EXPECT_EQ(Keys(), (std::vector<std::string>{"orphan=v 2/2/1/0"}));
 }

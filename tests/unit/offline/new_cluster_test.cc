@@ -147,7 +147,7 @@ TEST_F(RebuildTest, TheSkipCountsTheBlocksThatNoSurvivorKnowsAsDecided) {
   EXPECT_EQ(ParseSkipRequest(made->closing_block->requests.back(), &doubted), 5'000'000U);
   EXPECT_EQ(doubted, 2U);
   EXPECT_EQ(NewClusterJson(made.value())["new_revision"], 5'000'000U);
-  EXPECT_NE(ConsequencesText(made.value()).find("continue from 5000000"), std::string::npos);
+  EXPECT_NE(ConsequencesText(made.value(), true).find("continue from 5000000"), std::string::npos);
 }
 
 TEST_F(RebuildTest, NoDirectoryOpensBeforeAllAreWhole) {

@@ -47,6 +47,11 @@ MemberChanges::Step MemberChanges::HandleCall(const api::ManageCall& call, const
   if (!MaySealTable() || LacksMemberTable(core_, kFloorVersion)) {
     return {};
   }
+  if ((call.reserves || !call.address.name.empty()) && core_.machine->version() < kSixthVersion) {
+    return {.answer = api::AnswerFromStatus(NeedsVersionError(
+                call.reserves ? "a new node that no cluster file has" : "the name of a node",
+                kSixthVersion))};
+  }
   using Kind = api::ManageCall::Kind;
   return call.kind == Kind::kAdd       ? Add(call, author)
          : call.kind == Kind::kPromote ? Promote(call, author, arrived_at)
@@ -58,6 +63,9 @@ MemberChanges::Step MemberChanges::Add(const api::ManageCall& call, const Author
   const Members& table = core_.members();
   if (std::optional<api::Answer> refusal = ValidateAdd(table, call)) {
     return {.answer = std::move(refusal)};
+  }
+  if (table.IsReserved(call.node) && call.address.key != LinkKey{}) {
+    return Update(call, author);
   }
   if (const Member* const member = table.Find(call.node)) {
     const char* const state = member->is_voter() ? " votes"

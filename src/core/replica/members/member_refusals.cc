@@ -71,6 +71,11 @@ std::optional<api::Answer> ValidateAdd(const Members& table, const api::ManageCa
   if (member != nullptr && MatchesCall(*member, call)) {
     return std::nullopt;
   }
+  if (table.IsReserved(call.node) && call.address.key != LinkKey{} &&
+      member->address.host == call.address.host &&
+      member->address.peer_port == call.address.peer_port) {
+    return ValidateAddress(table, call);
+  }
   if (member != nullptr) {
     const bool promotes = member->role == MemberRole::kLearner && member->address == call.address;
     const std::string next =
@@ -98,8 +103,11 @@ std::optional<api::Answer> ValidateAdd(const Members& table, const api::ManageCa
         std::string("a cluster has at most 9 nodes, with the ids 1 to 9: ") +
             (table.entries.size() == kMaxNodes ? "remove one first" : "take a free one of these"));
   }
-  const auto has_key = [](const Member& each) { return each.address.key != LinkKey{}; };
-  if (call.address.key == LinkKey{} && std::ranges::all_of(table.entries, has_key)) {
+  const auto has_key = [&](const Member& each) {
+    return each.address.key != LinkKey{} || table.IsReserved(each.id);
+  };
+  if (call.address.key == LinkKey{} && !call.reserves &&
+      std::ranges::all_of(table.entries, has_key)) {
     return RefusedChange(ChangeRefusal::kBadAddress,
                          "all members have keys, and " + FormatMemberName(call.node) +
                              " has none: give it one in the cluster file");
@@ -114,6 +122,10 @@ std::optional<api::Answer> ValidateAddress(const Members& table, const api::Mana
                          FormatMemberName(call.node) +
                              " needs a host's name or address, a client port and a peer port, and "
                              "no port twice: correct its entry in the cluster file");
+  }
+  if (const Status named = CheckMemberName(address.name, call.node);
+      !address.name.empty() && !named.ok()) {
+    return RefusedChange(ChangeRefusal::kBadAddress, named.message());
   }
   if (address.key != LinkKey{} && table.IsRetiredKey(address.key)) {
     return RefusedChange(ChangeRefusal::kAddressInUse,
@@ -131,6 +143,11 @@ std::optional<api::Answer> ValidateAddress(const Members& table, const api::Mana
                                " is in use, by " + FormatMemberName(other.id) + ": give " +
                                FormatMemberName(call.node) + " another one, or move or remove " +
                                FormatMemberName(other.id) + " first");
+    }
+    if (address.name == other.name()) {
+      return RefusedChange(ChangeRefusal::kAddressInUse,
+                           "the name is in use, by " + FormatMemberName(other.id) + ": give " +
+                               FormatMemberName(call.node) + " another name");
     }
     if (address.key != LinkKey{} && address.key == other.address.key) {
       return RefusedChange(ChangeRefusal::kAddressInUse,

@@ -13,17 +13,17 @@ RpcStatus AdmitRequest(const Bridge& bridge, const net::http::Request& request, 
   }
   if (bridge.has_keys()) {
     const std::string token(request.Header("token").value_or(request.token));
-    if (token.empty() && request.peer != nullptr && !is_public) {
-      const Result<CallerPtr> caller = bridge.CallerForCertificate(request);
-      if (!caller.ok()) {
-        return EtcdError(GrpcCode::kPermissionDenied,
-                         "permission denied: " + caller.status().message());
-      }
+    context->has_certificate = request.peer != nullptr;
+    const Result<CallerPtr> caller = is_public ? CallerPtr() : bridge.Authenticate(request, token);
+    if (caller.ok()) {
       context->caller = caller.value();
+    } else if (caller.status().code() == Code::kUnavailable) {
+      return NoLeaderError();
+    } else if ((token.empty() && context->has_certificate) ||
+               !CheckHasCertificate(*bridge.callers(), context->has_certificate).ok()) {
+      return EtcdError(GrpcCode::kPermissionDenied,
+                       "permission denied: " + caller.status().message());
     } else {
-      context->caller = bridge.CallerForLogin(token);
-    }
-    if (context->caller == nullptr && !is_public) {
       // Go clients retry an invalid token 100 times, even if they have sent none.
       const char* reason = "invalid auth token";
       if (token.empty() && net::grpc::IsCall(request)) {

@@ -42,8 +42,9 @@ class Channel {
     bool needs_leader = false;                       ///< The client has set `hasleader`.
     bool has_deadline = false;                       ///< The client has set `grpc-timeout`.
     bool is_gateway = false;                         ///< The transport is HTTP with JSON.
-    const void* connection = nullptr;                ///< As in net::http::Request.
-    std::size_t body_bytes = 0;  ///< Size of the request body that the gateway holds.
+    bool has_certificate = false;      ///< The connection has a verified client certificate.
+    const void* connection = nullptr;  ///< As in net::http::Request.
+    std::size_t body_bytes = 0;        ///< Size of the request body that the gateway holds.
     std::shared_ptr<void> stream_permit = nullptr;  ///< From StreamLimiter; only for streams.
   };
   /// Runs in a later turn, once the client can accept more data; never if the call ends first.

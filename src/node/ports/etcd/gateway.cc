@@ -37,9 +37,7 @@ net::http::Reply UnknownPathReply(const std::string& api_path) {
   constexpr std::array<std::string_view, 7> kServices = {
       "kv/", "lease/", "cluster/", "maintenance/", "auth/", "lock/", "election/"};
   if (std::ranges::any_of(kServices, [&](auto service) { return api_path.starts_with(service); })) {
-    return ErrorReply(EtcdError(
-        GrpcCode::kUnimplemented,
-        api_path + " is not served by cairn" + (api_path.starts_with("auth/") ? kUsersHint : "")));
+    return ErrorReply(EtcdError(GrpcCode::kUnimplemented, api_path + " is not served by cairn"));
   }
   return {.status = 404, .type = kPlainText, .body = "Not Found\n"};
 }
@@ -115,6 +113,13 @@ void ServeJson(PortState* port, const ExchangePtr& exchange) {
   const net::http::Request& request = exchange->request();
   const std::string& path = request.path;
   const std::string api_path = StripApiVersion(path);
+  if (path.starts_with("/v2/") || request.Header("sec-websocket-key")) {
+    return exchange->Send(ErrorReply(
+        EtcdError(GrpcCode::kUnimplemented,
+                  path.starts_with("/v2/")
+                      ? "API v2 is not served by cairn: use API v3"
+                      : "WebSockets are not served by cairn: watch with POST /v3/watch")));
+  }
   const Method* const method = FindMethodByPath(api_path);
   const bool is_public = method != nullptr
                              ? method->kind == Method::Kind::kPublic

@@ -89,8 +89,7 @@ std::shared_ptr<Receiver> BeginRpc(PortState* port, const std::shared_ptr<net::g
   Channel::Context context{.has_deadline = call->request().Header("grpc-timeout").has_value()};
   RpcStatus status =
       method == nullptr && rpc != "Watch/Watch"
-          ? RpcStatus{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn" +
-                                                    (rpc.starts_with("Auth/") ? kUsersHint : "")}
+          ? RpcStatus{GrpcCode::kUnimplemented, std::string(path) + " is not served by cairn"}
           : AdmitRequest(port->bridge(), call->request(),
                          method != nullptr && method->kind == Method::Kind::kPublic, &context);
   if (status.ok()) {

@@ -51,9 +51,9 @@ RpcStatus Serve(Job* job, const etcdserverpb::HashRequest& request,
 RpcStatus Serve(Job* job, const etcdserverpb::HashKVRequest& request,
                 etcdserverpb::HashKVResponse* response);
 
-/// Returns the receiver for one Maintenance/Snapshot call, which sends the keys and leases as a
-/// file that etcd restores (snapshot_file.h). The client needs permission to read all keys. The
-/// call reads them all, as fast as the disk can store them, before it sends anything. So a slow
+/// Returns the receiver for one Maintenance/Snapshot call, which sends the keys, leases and users
+/// as a file that etcd restores (snapshot_file.h). The client needs permission to back up. The call
+/// reads all keys, as fast as the disk can store them, before it sends anything. So a slow
 /// client pins no state in the node, and can't lose its revision to compaction or pruning.
 [[nodiscard]] std::shared_ptr<Receiver> BeginSnapshot(PortState* port,
                                                       std::shared_ptr<Channel> channel);

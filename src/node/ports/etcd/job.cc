@@ -121,6 +121,11 @@ void Job::Resolve(const RpcStatus& status) {
   HandleResult(status);
 }
 
+void Job::Continue(const std::function<RpcStatus()>& step) {
+  is_running_ = false;
+  HandleResult(step());
+}
+
 RpcStatus Job::Write(Op op, std::string key, std::string value,
                      etcdserverpb::ResponseHeader* header,
                      RpcStatus (*to_rpc_status)(const Status&)) {

@@ -85,6 +85,10 @@ class Job {
   RpcStatus Await(std::shared_ptr<void> handle);
   /// Ends the call with the response, or with `status` if that is an error.
   void Resolve(const RpcStatus& status);
+  /// Like Resolve, but `step` may also start an op, as Serve may.
+  void Continue(const std::function<RpcStatus()>& step);
+  /// Makes the job's further calls as another caller. Requires: no op is running.
+  void ActAs(CallerPtr caller) { task_.SetCaller(std::move(caller)); }
 
   /// Sends a read-only call to the node. Passes the reply to `on_reply`, or fails the request.
   template <typename Reply, typename Callback>

@@ -110,9 +110,9 @@ RpcStatus WithMember(Job* job, std::uint64_t id, const Callback& callback) {
 
 /// The node would deny the change too, but only an admin may make it read its cluster file.
 RpcStatus CheckAdmin(const Job& job) {
-  return job.caller() == nullptr
+  return job.port().bridge().IsAllowed(job.caller(), api::ManageCall{})
              ? RpcStatus()
-             : ToRpcStatus(api::CheckPermission(*job.caller(), api::ManageCall{}));
+             : ToRpcStatus(Status::Denied({}));
 }
 
 /// Sets `listed` to the result of ServerConfig::find_node for the request's single peer URL.
@@ -141,14 +141,7 @@ bool IsPeerPortInUse(const Members& table, const MemberAddress& address) {
 
 /// Completes a node of which only the host and peer port are known. It gets the lowest free id, and
 /// the same offset between its peer and client ports as the serving node.
-RpcStatus CompleteNewMember(const PortState& port, const api::StatusReport& report, Member* node) {
-  if (port.bridge().has_keys()) {
-    return EtcdError(
-        GrpcCode::kFailedPrecondition,
-        "a new node needs a key: write its [[node]] table, with this host and peer_port, "
-        "into the cluster file of node " +
-            std::to_string(port.config.self));
-  }
+RpcStatus CompleteNewMember(const api::StatusReport& report, Member* node) {
   node->id = 1;
   while (report.members.table.Find(node->id) != nullptr) {
     ++node->id;
@@ -207,8 +200,7 @@ RpcStatus Serve(Job* job, const etcdserverpb::MemberAddRequest& request,
       return PeerUrlInUseError();
     }
     Member node = listed;
-    if (RpcStatus status =
-            node.id == 0 ? CompleteNewMember(job->port(), before, &node) : RpcStatus();
+    if (RpcStatus status = node.id == 0 ? CompleteNewMember(before, &node) : RpcStatus();
         !status.ok()) {
       return status;
     }
@@ -216,7 +208,8 @@ RpcStatus Serve(Job* job, const etcdserverpb::MemberAddRequest& request,
                               .node = node.id,
                               .slot = before.replica.decided,
                               .address = node.address,
-                              .learner = learner};
+                              .learner = learner,
+                              .reserves = listed.id == 0 && job->port().bridge().has_keys()};
     return SubmitChange(job, add, [job, response, id = node.id](const api::StatusReport& after) {
       const Member* const added = after.members.table.Find(id);
       if (added == nullptr) {

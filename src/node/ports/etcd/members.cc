@@ -4,7 +4,6 @@
 #include <string>
 
 #include "api/ops/scan_query.h"
-#include "base/keys/login_token.h"
 #include "base/text/text.h"
 
 namespace cairn::ports::etcd {
@@ -57,7 +56,7 @@ void FillMember(const PortState& port, const api::StatusReport& report, const Me
   // As in etcd, a member has no name or client URL until it starts, so that clients avoid it.
   if (member.is_voter() || member.id == port.config.self ||
       std::ranges::count(report.members.linked, member.id, &api::PeerProgress::node) > 0) {
-    message->set_name("node" + std::to_string(member.id));
+    message->set_name(member.name());
     if (address.etcd_port != 0) {
       message->add_clienturls(FormatMemberUrl(address.host, address.etcd_port,
                                               port.config.tls_nodes.contains(member.id)));
@@ -78,10 +77,9 @@ RpcStatus Serve(Job* job, const etcdserverpb::MemberListRequest& request,
   }
   // After a linearizable read, the node's table includes every earlier change.
   return FetchMembers(job, [=](const api::StatusReport& /*of a member*/) {
-    const CallerPtr& caller = job->caller();
-    const bool reads_all = caller == nullptr || !caller->is_limited();
+    job->ActAs(InternalCaller());  // The client may have no right to read any key.
     return job->CallNode<api::RangePart>(
-        ops::RevisionCall(reads_all ? "" : caller->ReadablePrefixes().front()),
+        ops::RevisionCall(""),
         [=](const api::RangePart& /*part*/) { return FetchMembers(job, list); });
   });
 }
@@ -137,35 +135,6 @@ RpcStatus Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
                      : ToRpcStatus(status);
         });
       });
-}
-
-RpcStatus Serve(Job* job, const etcdserverpb::AuthStatusRequest& /*request*/,
-                etcdserverpb::AuthStatusResponse* response) {
-  response->set_enabled(job->port().bridge().has_keys());
-  return job->FillCurrentHeader(response->mutable_header());
-}
-
-RpcStatus Serve(Job* job, const etcdserverpb::AuthListRequest& /*request*/,
-                etcdserverpb::AuthListResponse* response) {
-  return job->port().bridge().has_keys()
-             ? EtcdError(GrpcCode::kUnimplemented,
-                         std::string("this list is not served by cairn") + kUsersHint)
-             : job->FillCurrentHeader(response->mutable_header());
-}
-
-RpcStatus Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
-                etcdserverpb::AuthenticateResponse* response) {
-  const Bridge& bridge = job->port().bridge();
-  if (!bridge.has_keys()) {
-    return EtcdError(GrpcCode::kFailedPrecondition, "authentication is not enabled");
-  }
-  const CallerPtr caller = bridge.CallerForToken(request.password());
-  if (caller == nullptr || caller->name != request.name()) {
-    return EtcdError(GrpcCode::kInvalidArgument,
-                     "authentication failed, invalid user ID or password");
-  }
-  response->set_token(keys::MakeLoginToken(caller->name, request.password(), caller->token_hash));
-  return job->FillCurrentHeader(response->mutable_header());
 }
 
 }  // namespace cairn::ports::etcd

@@ -1,5 +1,5 @@
 #pragma once
-// Serves etcd's calls for the member list, status, leader transfer and authentication.
+// Serves etcd's calls for the member list, status and leader transfer.
 
 #include <cstdint>
 
@@ -50,14 +50,5 @@ RpcStatus Serve(Job* job, const etcdserverpb::StatusRequest& request,
 /// Unlike in etcd, any node accepts this call.
 RpcStatus Serve(Job* job, const etcdserverpb::MoveLeaderRequest& request,
                 etcdserverpb::MoveLeaderResponse* response);
-/// Reports whether the cluster has keys. As in etcd 3.7 and later, this needs no credentials.
-RpcStatus Serve(Job* job, const etcdserverpb::AuthStatusRequest& request,
-                etcdserverpb::AuthStatusResponse* response);
-/// Returns an empty list of users or roles, or kUnimplemented if the cluster has keys.
-RpcStatus Serve(Job* job, const etcdserverpb::AuthListRequest& request,
-                etcdserverpb::AuthListResponse* response);
-/// Exchanges a client's name and password for a login token. The password is its cairn token.
-RpcStatus Serve(Job* job, const etcdserverpb::AuthenticateRequest& request,
-                etcdserverpb::AuthenticateResponse* response);
 
 }  // namespace cairn::ports::etcd

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "node/ports/etcd/auth.h"
 #include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/locks.h"
 #include "node/ports/etcd/member_changes.h"
@@ -81,10 +82,26 @@ std::span<const Method> Methods() {
           "auth/authenticate", "Auth/Authenticate", Method::Kind::kPublic),
       MakeMethod<AuthStatusRequest, AuthStatusResponse>("auth/status", "Auth/AuthStatus",
                                                         Method::Kind::kPublic),
-      MakeMethod<AuthListRequest, AuthListResponse>("auth/user/list", "Auth/UserList",
-                                                    Method::Kind::kPublic),
-      MakeMethod<AuthListRequest, AuthListResponse>("auth/role/list", "Auth/RoleList",
-                                                    Method::Kind::kPublic),
+      MakeMethod<AuthEnableRequest, AuthChangeResponse>("auth/enable", "Auth/AuthEnable"),
+      MakeMethod<AuthDisableRequest, AuthChangeResponse>("auth/disable", "Auth/AuthDisable"),
+      MakeMethod<AuthUserAddRequest, AuthChangeResponse>("auth/user/add", "Auth/UserAdd"),
+      MakeMethod<AuthUserGetRequest, AuthRoleListResponse>("auth/user/get", "Auth/UserGet"),
+      MakeMethod<AuthUserListRequest, AuthUserListResponse>("auth/user/list", "Auth/UserList"),
+      MakeMethod<AuthUserDeleteRequest, AuthChangeResponse>("auth/user/delete", "Auth/UserDelete"),
+      MakeMethod<AuthUserChangePasswordRequest, AuthChangeResponse>("auth/user/changepw",
+                                                                    "Auth/UserChangePassword"),
+      MakeMethod<AuthUserGrantRoleRequest, AuthChangeResponse>("auth/user/grant",
+                                                               "Auth/UserGrantRole"),
+      MakeMethod<AuthUserRevokeRoleRequest, AuthChangeResponse>("auth/user/revoke",
+                                                                "Auth/UserRevokeRole"),
+      MakeMethod<AuthRoleAddRequest, AuthChangeResponse>("auth/role/add", "Auth/RoleAdd"),
+      MakeMethod<AuthRoleGetRequest, AuthRoleGetResponse>("auth/role/get", "Auth/RoleGet"),
+      MakeMethod<AuthRoleListRequest, AuthRoleListResponse>("auth/role/list", "Auth/RoleList"),
+      MakeMethod<AuthRoleDeleteRequest, AuthChangeResponse>("auth/role/delete", "Auth/RoleDelete"),
+      MakeMethod<AuthRoleGrantPermissionRequest, AuthChangeResponse>("auth/role/grant",
+                                                                     "Auth/RoleGrantPermission"),
+      MakeMethod<AuthRoleRevokePermissionRequest, AuthChangeResponse>("auth/role/revoke",
+                                                                      "Auth/RoleRevokePermission"),
       MakeMethod<LockRequest, LockResponse>("lock/lock", "/v3lockpb.Lock/Lock"),
       MakeMethod<UnlockRequest, UnlockResponse>("lock/unlock", "/v3lockpb.Lock/Unlock"),
       MakeMethod<CampaignRequest, CampaignResponse>("election/campaign",

@@ -2,6 +2,7 @@
 // PortState is what all calls at an etcd port share: access to the node, the configuration, and the
 // resource limits. Use it, and the limiters declared here, only on the port's thread.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -100,6 +101,10 @@ struct PortState {
   /// Limits the snapshots. Each has a scratch file with all keys and values.
   ConcurrencyLimiter snapshot_limiter = ConcurrencyLimiter(2);
   system::Worker disk_worker = system::Worker();  ///< Runs blocking disk I/O.
+  // The next two count the calls that wait for `password_worker`, whose thread changes them too.
+  std::atomic<std::size_t> waiting_logins = 0;
+  std::atomic<std::size_t> waiting_passwords = 0;
+  system::Worker password_worker = system::Worker();
   CallMetrics call_metrics = {};
 
   [[nodiscard]] Bridge& bridge() const { return runner->bridge(); }

@@ -40,12 +40,6 @@ RpcStatus TimeoutError();
 /// Converts a status. kConditionFailed becomes OK: the transaction ran its failure branch.
 RpcStatus ToRpcStatus(const Status& status);
 
-/// Appended to "is not served by cairn" for the calls that manage users and roles.
-inline constexpr char kUsersHint[] =
-    ": users and roles are [[client]] tables in the cluster file. Run `cairn keys init`, add a "
-    "table with name, "
-    "role and token_sha256 (the SHA-256 of the password), and run `cairn keys reload`";
-
 RpcStatus NoLeaderError();
 /// Reports that the port is at capacity and has not executed the call.
 RpcStatus TooBusyError();

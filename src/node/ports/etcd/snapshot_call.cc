@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <functional>
 #include <new>
 #include <optional>
@@ -6,6 +7,7 @@
 
 #include "api/ops/call.h"
 #include "api/ops/scan.h"
+#include "api/user_format.h"
 #include "base/common/return_if_error.h"
 #include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/members.h"
@@ -16,7 +18,6 @@ namespace {
 
 /// A scan of all keys starts over if it loses its revision to pruning.
 constexpr int kMaxSnapshotScans = 3;
-constexpr std::uint64_t kChunksPerPermissionCheck = 8;
 
 class SnapshotCall final : public Receiver, public std::enable_shared_from_this<SnapshotCall> {
  public:
@@ -33,6 +34,9 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     const RpcStatus status = channel_->Parse(raw_request, &request);
     if (!status.ok() || !port_->disk_worker.Start()) {
       return End(status.ok() ? TooBusyError() : status);
+    }
+    if (!MayBackUp()) {
+      return End(ToRpcStatus(Status::Denied({})));
     }
     if (port_->IsLeaderless()) {
       return End(NoLeaderError());
@@ -149,9 +153,9 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
                  : End(ToRpcStatus(status));
     }
     RunOnDiskThread(
-        [revision = scan_->summary().revision](DiskState* state) {
+        [](DiskState* state) {
           state->unknown_leases = state->file.UnknownLeases();
-          return state->file.EndKeys(revision);
+          return Status::Ok();
         },
         &SnapshotCall::FetchUnknownLease);
   }
@@ -159,10 +163,30 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   /// A lease is unknown if it was granted after the list was fetched, or if the list was truncated.
   void FetchUnknownLease() {
     if (state_->unknown_leases.empty()) {
-      return BuildChunk();
+      return FetchUsers();
     }
     FetchLeases(state_->unknown_leases.back(), &SnapshotCall::FetchUnknownLease);
     state_->unknown_leases.pop_back();
+  }
+
+  void FetchUsers() {
+    task_.Stop();
+    task_.Run(&node_call_.emplace(api::UsersCall{.with_secrets = true}),
+              [this](Task::Event /*end*/) {
+                if (!node_call_->status().ok()) {
+                  return End(ToRpcStatus(node_call_->status()));
+                }
+                RunOnDiskThread(
+                    [users = std::move(std::get<api::Answer>(node_call_->reply()).value),
+                     has_keys = port_->bridge().has_keys(),
+                     revision = scan_->summary().revision](DiskState* state) {
+                      if (has_keys) {
+                        state->file.EnableAuth(users);
+                      }
+                      return state->file.EndKeys(revision);
+                    },
+                    &SnapshotCall::BuildChunk);
+              });
   }
 
   void BuildChunk() {
@@ -196,21 +220,12 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     const std::shared_ptr<SnapshotCall> self = shared_from_this();  // Sending may end the call.
     channel_->Send(response);
     if (state_ != nullptr) {
-      is_last                                         ? End({})
-      : chunks_sent_ % kChunksPerPermissionCheck == 0 ? RecheckPermission()
-                                                      : BuildChunk();
+      is_last ? End({}) : MayBackUp() ? BuildChunk() : End(ToRpcStatus(Status::Denied({})));
     }
   }
 
-  /// A reload may have removed the client or limited it to prefixes. No prefix covers the empty
-  /// key.
-  void RecheckPermission() {
-    task_.Stop();
-    const api::RangeCall probe{.to = api::KeyAfter({}), .count_only = true, .stale = true};
-    task_.Run(&node_call_.emplace(probe), [this](Task::Event /*end*/) {
-      node_call_->status().code() == Code::kDenied ? End(ToRpcStatus(node_call_->status()))
-                                                   : BuildChunk();
-    });
+  [[nodiscard]] bool MayBackUp() const {
+    return port_->bridge().IsAllowed(channel_->context().caller, api::BackupCall{});
   }
 
   PortState* const port_;

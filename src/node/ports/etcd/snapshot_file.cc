@@ -71,15 +71,41 @@ Status SnapshotFile::Rewind(const bolt::Meta& meta) {
   last_key_ = {};
   final_meta_.reset();
   // etcd expects these buckets, even if they are empty.
-  for (const char* name : {"alarm", "auth", "authRoles", "authUsers", "cluster"}) {
-    writer_->EndBucket(name);
-  }
+  writer_->EndBucket("alarm");
+  WriteAuthBuckets();
+  writer_->EndBucket("cluster");
   Status status;
   for (std::size_t run = 0; run < runs_.size() && status.ok(); ++run) {
     runs_[run].bytes_read = 0;
     status = Advance(run);
   }
   return status;
+}
+
+void SnapshotFile::WriteAuthBuckets() {
+  api::Users users = users_.value_or(api::Users{});
+  if (users_) {
+    writer_->Add(bolt::kAuthEnabled, "\x01");
+    writer_->Add(bolt::kAuthRevision, OrderedU64(users.revision + 1));
+  }
+  writer_->EndBucket(bolt::kAuthBucket);
+  std::erase_if(users.users, [](const auto& entry) {
+    return entry.second.is_removed || entry.first == api::kAnyCertificate;
+  });
+  for (const auto& [name, user] : users.users) {
+    for (const std::string& role : user.roles) {
+      users.roles.try_emplace(role);  // Adds the roles that cairn does not need to store.
+    }
+  }
+  for (const auto& [name, role] : users.roles) {
+    writer_->Add(name, bolt::EncodeRoleRecord(
+                           name, name == api::kRoot ? role.grants : api::GrantsOf(name, users)));
+  }
+  writer_->EndBucket(bolt::kRolesBucket);
+  for (const auto& [name, user] : users.users) {
+    writer_->Add(name, bolt::EncodeUserRecord(name, user));
+  }
+  writer_->EndBucket(bolt::kUsersBucket);
 }
 
 Status SnapshotFile::Advance(std::size_t run) {

@@ -1,6 +1,6 @@
 #pragma once
 // SnapshotFile builds an etcd snapshot (formats/bolt/etcd_records.h) from the keys and leases of
-// one revision. All earlier revisions are marked as compacted.
+// one revision, and the users. All earlier revisions are marked as compacted.
 //
 // The keys arrive in key order, but the snapshot needs revision order, so this is an external sort.
 // The records go to a scratch file, along with sorted runs of their locations. The runs are merged
@@ -45,6 +45,8 @@ class SnapshotFile {
   [[nodiscard]] Status AddKeys(const std::vector<api::Entry>& entries);
   /// Returns the leases that keys use but that were not added. Any never added get the minimum TTL.
   [[nodiscard]] std::vector<api::LeaseId> UnknownLeases() const;
+  /// Makes etcd enforce these users and roles. Call it before EndKeys.
+  void EnableAuth(api::Users users) { users_ = std::move(users); }
   /// Marks the keys as complete. `revision` is the revision at which they were read.
   [[nodiscard]] Status EndKeys(Revision revision);
   /// Does bounded work and returns the next chunk. Call it after EndKeys, until `is_last`.
@@ -66,6 +68,7 @@ class SnapshotFile {
   };
 
   Status EndRun();
+  void WriteAuthBuckets();
   /// Starts a merge pass, with a new writer for `meta`.
   Status Rewind(const bolt::Meta& meta);
   /// Moves the run's next location, if any, into heads_.
@@ -77,6 +80,7 @@ class SnapshotFile {
   system::ScratchFile scratch_;
   const std::size_t keys_per_run_;
   std::map<api::LeaseId, std::uint32_t> leases_;  // TTLs in seconds; 0 if unknown.
+  std::optional<api::Users> users_;
   std::vector<RecordLocation> open_run_;
   std::vector<Run> runs_;
   Revision revision_ = 0;

@@ -93,16 +93,17 @@ bool WatchFeed::Join(Subscriber* watch) {
     if (!std::exchange(is_running_, true)) {
       revision_ = present;
       change_offset_ = 0;
-      callers_version_ = bridge_->callers_version();
       Poll();
     } else if (is_first_with_previous && ticket_) {
       Poll();
     }
   }
-  watch->is_fed =
-      watch->revision >= watch->fed_after &&
-      bridge_->IsAllowed(watch->caller, api::RangeCall{.from = watch->from, .to = watch->to});
+  watch->is_fed = watch->revision >= watch->fed_after && IsAllowed(*watch);
   return watch->is_fed;
+}
+
+bool WatchFeed::IsAllowed(const Subscriber& watch) const {
+  return bridge_->IsAllowed(watch.caller, api::RangeCall{.from = watch.from, .to = watch.to});
 }
 
 void WatchFeed::Unsubscribe(Subscriber* watch) {
@@ -186,9 +187,13 @@ void WatchFeed::Receive(api::ReplyBody&& reply, std::size_t bytes) {
 
 void WatchFeed::FanOut() {
   const Micros began = system::ThreadCpuTime();
-  if (const std::uint64_t version = bridge_->callers_version();
-      std::exchange(callers_version_, version) != version) {
-    EvictAll();
+  if (const access::CallerTablePtr callers = bridge_->callers();
+      std::exchange(callers_, callers) != callers) {
+    for (const auto& [subscription, watch] : std::unordered_map(watches_)) {
+      if (watches_.contains(subscription) && watch->is_fed && !IsAllowed(*watch)) {
+        Evict(watch);
+      }
+    }
   }
   if (!unserved_) {
     unserved_ = selector_->ranges().ContainingAny(batch_->keys());

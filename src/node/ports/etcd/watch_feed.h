@@ -6,8 +6,8 @@
 // it starts in the past, its client has no capacity, or its revision is too large for one batch. It
 // can join again once it has read all the changes in its range that the feed has passed.
 //
-// The feed handles no error and waits for no client. If its call fails, the node stalls, or
-// permissions change, it evicts all watches. Each watch's own read then gives its outcome.
+// The feed handles no error and waits for no client. If its call fails or the node stalls, it
+// evicts all watches, and it evicts a watch that loses its permission. Each watch's own read then gives its outcome.
 // If it lags behind the store, it drops the watches that have changes, so that the others stay on time.
 //
 // After a batch the feed rests for three times the batch's processor time. So under load each watch
@@ -95,6 +95,7 @@ class WatchFeed final : private Bridge::Receiver {
   void StopFeeding(Subscriber* watch) const;
   void Evict(Subscriber* watch);
   void EvictAll();
+  [[nodiscard]] bool IsAllowed(const Subscriber& watch) const;
 
   Bridge* const bridge_;
   const std::shared_ptr<Selector> selector_;
@@ -103,7 +104,7 @@ class WatchFeed final : private Bridge::Receiver {
   std::size_t num_wanting_previous_ = 0;
   std::set<Listener*> listeners_;
   std::set<Listener*> awaiting_progress_;
-  std::uint64_t callers_version_ = 0;
+  access::CallerTablePtr callers_;  // By which the fed watches were last checked.
   Micros next_tick_ = 0;
   std::optional<Micros>
       behind_since_;  // Since then, each batch has ended before the store's revision.

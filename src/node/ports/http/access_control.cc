@@ -13,6 +13,7 @@ namespace {
 constexpr int kNoContent = 204;
 constexpr int kUnauthorized = 401;
 constexpr int kForbidden = 403;
+constexpr int kServiceUnavailable = 503;
 constexpr std::uint16_t kHttpPort = 80;
 constexpr std::uint16_t kHttpsPort = 443;
 
@@ -124,27 +125,18 @@ std::optional<net::http::Reply> ScreenRequest(const net::http::Request& request,
   if (request.method == "OPTIONS" && (request.Header("origin") || !IsMonitoringRequest(request))) {
     return WithCors(request, {.status = kNoContent});
   }
-  if (!auth.find_by_token) {
+  if (!auth.find_caller || auth.is_public(request)) {
     return std::nullopt;
   }
-  *caller = request.token.empty() ? nullptr : auth.find_by_token(request.token);
-  if (*caller != nullptr || auth.is_public(request)) {
+  const Result<api::CallerPtr> found = auth.find_caller(request);
+  if (found.ok()) {
+    *caller = found.value();
     return std::nullopt;
   }
-  std::string message =
-      request.token.empty()
-          ? "this cluster has keys: send a client's token in the header Authorization; `cairn "
-            "keys token` makes one"
-          : "no [[client]] table of the node's cluster file has the hash of this token";
-  if (request.token.empty() && request.peer != nullptr && auth.find_by_certificate) {
-    const auto certified = auth.find_by_certificate(request);
-    if (certified.ok()) {
-      *caller = certified.value();
-      return std::nullopt;
-    }
-    message = certified.status().message();
-  }
-  net::http::Reply reply = JsonError(kUnauthorized, "denied", message);
+  const Code code = found.status().code();
+  net::http::Reply reply =
+      JsonError(code == Code::kUnavailable ? kServiceUnavailable : kUnauthorized, CodeName(code),
+                found.status().message());
   reply.headers.emplace_back("WWW-Authenticate", "Bearer");
   return WithCors(request, std::move(reply));
 }

@@ -10,8 +10,8 @@
 // port numbers belong to other applications. So that port accepts a loopback name with any port
 // number, but only its own page as the origin.
 //
-// If the cluster file has keys, a request also needs a token whose hash is in a [[client]] table,
-// or else a client certificate (node/ports/certified_name.h). Only health checks, metrics and the
+// If the cluster file has keys, a request also needs a token or a client certificate
+// (node/ports/authenticate.h). Only health checks, metrics and the
 // files of the page are public.
 
 #include <cstdint>
@@ -46,13 +46,9 @@ struct OriginPolicy {
 
 /// The callbacks that map a request to its client.
 struct Authenticator {
-  /// Returns null for an unknown token. The callback is null if the cluster has no keys.
-  std::function<std::shared_ptr<const api::Caller>(const std::string& token)> find_by_token =
-      nullptr;
-  std::function<bool(const net::http::Request&)> is_public = nullptr;  ///< Needs no token.
-  /// Used for a request with a certificate and no token. If null, certificates are ignored.
-  std::function<Result<std::shared_ptr<const api::Caller>>(const net::http::Request&)>
-      find_by_certificate = nullptr;
+  /// Returns kDenied or kUnavailable if the request has no caller. Null if the cluster has no keys.
+  std::function<Result<api::CallerPtr>(const net::http::Request&)> find_caller = nullptr;
+  std::function<bool(const net::http::Request&)> is_public = nullptr;  ///< Needs no credentials.
 };
 
 /// Returns a reply with the body `{"error": error, "message": message}`.
@@ -69,7 +65,7 @@ struct Authenticator {
 [[nodiscard]] Status CheckRequestSource(const net::http::Request& request,
                                         const OriginPolicy& policy);
 /// Returns the reply to a request that must not reach its route: 403 if CheckRequestSource fails,
-/// 401 for missing or bad credentials, or 204 for a CORS preflight. Otherwise sets `*caller` to the
+/// 401 for missing or bad credentials, 503 if they can't be judged yet, or 204 for a CORS preflight. Otherwise sets `*caller` to the
 /// owner of the token or certificate, if any, and returns nullopt.
 [[nodiscard]] std::optional<net::http::Reply> ScreenRequest(
     const net::http::Request& request, const OriginPolicy& policy, const Authenticator& auth,

@@ -17,9 +17,12 @@ HttpPort::HttpPort(HttpConfig config, const std::function<void(const std::string
       feed_(&config_, runner()),
       status_task_(runner(), InternalCaller()) {
   if (has_keys()) {
-    auth_.find_by_token = [this](const std::string& token) { return CallerForLogin(token); };
-    auth_.find_by_certificate = [this](const net::http::Request& request) {
-      return CallerForCertificate(request);
+    auth_.find_caller = [this](const net::http::Request& request) {
+      return Authenticate(request, request.token);
+    };
+    config_.describe_author = [this, from_file = config_.describe_author](const Author& author) {
+      const std::string name = callers()->NameOf(author);
+      return name.empty() ? from_file(author) : name;
     };
     // Health checks, metrics and the files of the page contain no secrets.
     auth_.is_public = [](const net::http::Request& request) {
@@ -42,9 +45,12 @@ HttpPort::~HttpPort() {
   Close();
 }
 
-void HttpPort::SetCallers(Callers callers, bool plain_links) {
-  ServerPort::SetCallers(std::move(callers), plain_links);
-  loop().Post([this] { feed_.DisconnectAll(); });  // Viewers that still have access reconnect.
+void HttpPort::SetCallers(const access::CallerTablePtr& callers) {
+  const bool is_new = callers != this->callers();
+  ServerPort::SetCallers(callers);
+  if (is_new && has_keys()) {
+    loop().Post([this] { feed_.DisconnectAll(); });  // Viewers that still have access reconnect.
+  }
 }
 
 void HttpPort::SetFacts(const NodeFacts& facts) {

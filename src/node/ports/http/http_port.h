@@ -21,7 +21,7 @@ class HttpPort final : public ServerPort {
   HttpPort(const HttpPort&) = delete;
   HttpPort& operator=(const HttpPort&) = delete;
 
-  void SetCallers(Callers callers, bool plain_links) override;
+  void SetCallers(const access::CallerTablePtr& callers) override;
   void SetFacts(const NodeFacts& facts) override;
 
  private:

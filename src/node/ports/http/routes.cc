@@ -191,7 +191,7 @@ void ServeCluster(RequestContext& context) {
 
 /// Denies a client that is limited to prefixes, because log lines and events may name any key.
 Status CheckFullAccess(const CallerPtr& caller) {
-  return caller == nullptr || !caller->is_limited()
+  return caller == nullptr || caller->reads_all()
              ? Status::Ok()
              : Status::Denied("log and events are not for the key \"" + caller->name +
                               "\", because it has prefixes");

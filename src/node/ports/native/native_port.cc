@@ -85,20 +85,17 @@ void NativePort::RecordDrop(const std::string& reason) {
   warn_limiter_.Warn(reason);
 }
 
-void NativePort::SetCallers(Callers callers, bool plain_links) {
-  if (!key_) {
+void NativePort::SetCallers(const access::CallerTablePtr& callers) {
+  if (!key_ || std::exchange(callers_, callers) == callers) {
     return;
   }
-  const Callers before = std::exchange(callers_, std::move(callers));
-  net::Admission admission{.own = *key_, .known = {}, .plain = plain_links, .sends_reason = true};
-  for (const auto& [key, caller] : callers_) {
-    if (const auto old = before.find(key); old != before.end() && *old->second == *caller) {
-      admission.known.insert(key);
-    }
-  }
-  listener_->SetAdmission(std::make_shared<net::Admission>(admission));
-  for (const auto& [key, caller] : callers_) {
-    admission.known.insert(key);
+  // Without a reason, a refused client treats the node as unreachable, and tries another.
+  net::Admission admission{.own = *key_,
+                           .known = {},
+                           .plain = callers->file().plain_links,
+                           .sends_reason = callers->startup() != access::Startup::kWithUsers};
+  for (const LinkKey& key : callers->keys()) {
+    admission.known.insert(admission.known.end(), {key});
   }
   listener_->SetAdmission(std::make_shared<net::Admission>(std::move(admission)));
   HandleChangedConnections();
@@ -174,9 +171,8 @@ void NativePort::OpenFrame() {
   frame_address_ = {.connection = listener_->from(), .delimited = listener_->delimited()};
   caller_ = nullptr;
   if (const auto& key = listener_->key()) {
-    const auto caller = callers_.find(*key);
-    CAIRN_CHECK(caller != callers_.end(), "the port admits only callers");
-    caller_ = caller->second;
+    caller_ = callers_->ForKey(key->bytes);
+    CAIRN_CHECK(caller_ != nullptr, "the port admits only callers");
   }
   const Result<net::ClientHeader> opened = decoder_.Open(listener_->body());
   if (!opened.ok()) {

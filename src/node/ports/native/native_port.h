@@ -52,7 +52,7 @@ class NativePort final : public ClientPort {
 
   std::optional<InboundCall> Next() override;
   void Reply(const ReturnAddress& to, const api::ReplyBody& body) override;
-  void SetCallers(Callers callers, bool plain_links) override;
+  void SetCallers(const access::CallerTablePtr& callers) override;
   void SetFormed(const Hash& block_1) override;
   void SetFacts(const NodeFacts& facts) override;
   void CutClients(std::span<const std::uint64_t> spared) override {
@@ -99,7 +99,7 @@ class NativePort final : public ClientPort {
 
   std::unique_ptr<net::Listener> listener_;
   std::optional<keys::LinkKeys> key_;
-  Callers callers_;
+  access::CallerTablePtr callers_;
   NodeFacts facts_;
   net::Membership membership_;
   net::WarnLimiter warn_limiter_;
@@ -109,7 +109,7 @@ class NativePort final : public ClientPort {
   ReturnAddress frame_address_;
   bool is_cluster_unconfirmed_ = false;
   std::string remote_;
-  std::shared_ptr<const api::Caller> caller_;
+  CallerPtr caller_;
   std::unordered_map<std::uint64_t, ConnectionState> connections_;
   std::deque<std::uint64_t> ready_;     // Connections whose deferred calls can be served.
   std::vector<std::uint64_t> blocked_;  // Connections that wait for the port's total to fall.

@@ -116,11 +116,13 @@ TEST_F(LeasesTest, FindsAKeyOutsideOfPrefixes) {
   for (const char* key : {"a/1", "a/2", "b", "c/1", "\xff\xff"}) {
     Put(key, 7);
   }
+  const api::KeyRanges ranges({{"c/", "c0"}, {"a/", "a0"}, {"\xff", ""}});
   EXPECT_EQ(leases_.FindKeyOutside(7, {}, store_), "a/1");
-  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/", "\xff"}, store_), "b");
+  EXPECT_EQ(leases_.FindKeyOutside(7, ranges, store_), "b");
   Put("b", 0);
-  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/", "\xff"}, store_), std::nullopt);
-  EXPECT_EQ(leases_.FindKeyOutside(7, {"c/", "a/"}, store_), "\xff\xff");
+  EXPECT_EQ(leases_.FindKeyOutside(7, ranges, store_), std::nullopt);
+  EXPECT_EQ(leases_.FindKeyOutside(7, api::KeyRanges({{"c/", "c0"}, {"a/", "a0"}}), store_),
+            "\xff\xff");
 }
 
 }  // namespace

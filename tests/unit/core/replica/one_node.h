@@ -234,7 +234,7 @@ class OneNode {
     options.max_slots_in_flight = made.slots_in_flight;
     options.was_member = made.was_member;
     options.signer_key = made.key;
-    options.floor = made.floor;
+    options.floor = options.max_forming_version = made.floor;
     options.checkpoint_bytes = made.checkpoint_bytes;
     options.base_move_timeout = made.base_patience;
     return options;

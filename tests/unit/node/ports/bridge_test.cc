@@ -15,7 +15,6 @@
 #include "api/ops/scan.h"
 #include "api/ops/write.h"
 #include "base/common/limits.h"
-#include "base/keys/login_token.h"
 #include "core/chain/sha256.h"
 #include "node/ports/client_ports.h"
 #include "node/ports/task.h"
@@ -174,81 +173,22 @@ TEST(BridgeTest, PostponedCallsAreServedWhileTimeIsLeft) {
   EXPECT_EQ(asked.Value(), "a");
 }
 
-TEST(BridgeTest, WhoseTokenIsTakenAwayIsNobodyFromThenOn) {
+TEST(BridgeTest, AClientWithoutCredentialsOrWithOldOnesHasNoRights) {
   Bridge bridge({.has_keys = true});
   Askers askers(&bridge);
-  const auto ann = std::make_shared<const api::Caller>(
-      api::Caller{.name = "ann", .token_hash = chain::Sha256("ann's")});
-  const auto who_asks = [&](const CallerPtr& caller) {
-    askers.Ask(api::Read{"key"}, caller);
-    return AwaitCall(&bridge).caller;
+  const auto know = [&bridge](const Hash& token_hash, std::uint64_t number) {
+    const access::FileAccess file{.clients = {{{1}, {.name = "ann", .token_hash = token_hash}}}};
+    bridge.SetCallers(std::make_shared<const access::CallerTable>(file, api::Users{},
+                                                                  access::Startup::kDone, number));
   };
-  bridge.SetCallers({{keys::PublicKey{}, ann}}, false);
-  EXPECT_EQ(bridge.CallerForToken("ann's"), ann);
-  EXPECT_EQ(bridge.CallerForToken("bob's"), nullptr);
-  EXPECT_EQ(who_asks(ann), ann);
-  EXPECT_EQ(who_asks(InternalCaller()), InternalCaller());
-  EXPECT_FALSE(api::CheckPermission(*who_asks(nullptr), api::Read{"key"}).ok());
-  auto& postponed = askers.Ask(api::Read{"key"}, ann);
-  bridge.Defer(AwaitCall(&bridge));
-
-  bridge.SetCallers({}, false);
-  EXPECT_FALSE(api::CheckPermission(*who_asks(ann), api::Read{"key"}).ok());
-  EXPECT_EQ(PayAll(&bridge), 0);
-  EXPECT_EQ(postponed.End().code(), Code::kDenied);
-}
-
-TEST(BridgeTest, ALoginTokenNeedsThePasswordAndEndsWithIt) {
-  Bridge bridge({.has_keys = true});
-  const auto ann = std::make_shared<const api::Caller>(
-      api::Caller{.name = "ann.b", .token_hash = chain::Sha256("secret")});
-  bridge.SetCallers({{keys::PublicKey{}, ann}}, false);
-  const std::string token = keys::MakeLoginToken(ann->name, "secret", ann->token_hash);
-  EXPECT_EQ(token.find("secret"), std::string::npos);
-  EXPECT_EQ(bridge.CallerForLogin(token), ann);
-  EXPECT_EQ(bridge.CallerForLogin("secret"), ann);
-  EXPECT_EQ(bridge.CallerForToken(token), nullptr) << "a token is no password";
-  for (const std::string& wrong :
-       {keys::MakeLoginToken(ann->name, "guess", ann->token_hash), token + "0", token + "zz",
-        token.substr(1), std::string("ann.b."), std::string("."), ann->token_hash.Hex()}) {
-    EXPECT_EQ(bridge.CallerForLogin(wrong), nullptr) << wrong;
-  }
-  bridge.SetCallers({}, false);
-  EXPECT_EQ(bridge.CallerForLogin(token), nullptr);
-}
-
-TEST(BridgeTest, ACertificateOutlastsATokenButNotItsTable) {
-  Bridge bridge({.has_keys = true});
-  Askers askers(&bridge);
-  const auto know = [&bridge](const api::Caller& caller) {
-    bridge.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(caller)}}, false);
-  };
-  know({.name = "ann", .token_hash = chain::Sha256("ann's")});
-  CallerPtr ann;
-  bridge.loop().PostAndWait([&] {
-    ann = bridge
-              .CallerForCertificate(
-                  {.peer = std::make_shared<net::http::Peer>(net::http::Peer{"ann", 1})})
-              .value();
-  });
-  know({.name = "ann"});
-  askers.Ask(api::Read{"key"}, ann);
-  EXPECT_TRUE(api::CheckPermission(*AwaitCall(&bridge).caller, api::Read{"key"}).ok());
-
-  know({.name = "nobody", .role = api::Role::kAdmin});
-  auto& postponed = askers.Ask(api::Read{"key"}, ann);
-  const InboundCall call = AwaitCall(&bridge);
-  EXPECT_FALSE(api::CheckPermission(*call.caller, api::Read{"key"}).ok());
-  bridge.Defer(call);
-  bridge.ServeDeferred(
-      [&](InboundCall& again) {
-        EXPECT_EQ(again.caller, call.caller) << "it does not become the client of that name";
-        bridge.Reply(again.address, api::Answer{Code::kDenied, "no", 0, {}});
-        return std::size_t{0};
-      },
-      [] { return false; });
-  bridge.Flush();
-  EXPECT_EQ(postponed.End().code(), Code::kDenied);
+  askers.Ask(api::Read{"key"}, nullptr);
+  EXPECT_FALSE(api::CheckPermission(*AwaitCall(&bridge).caller, api::Read{"key"}).ok());
+  know(chain::Sha256("ann's"), 1);
+  const CallerPtr ann = CallerForToken(*bridge.callers(), "ann's").value();
+  EXPECT_TRUE(bridge.IsAllowed(ann, api::Read{"key"}));
+  EXPECT_FALSE(bridge.IsAllowed(nullptr, api::Read{"key"}));
+  know(chain::Sha256("new"), 2);
+  EXPECT_FALSE(bridge.IsAllowed(ann, api::Read{"key"}));
 }
 
 TEST(BridgeTest, AnOpEndsAtItsDeadlineAndTheLateAnswerIsCounted) {
@@ -313,9 +253,9 @@ TEST(BridgeTest, ALaterWriteFencesACancelledOneOfItsAuthor) {
   EXPECT_EQ(WrittenBy(later).client, WrittenBy(old).client);
   EXPECT_GT(WrittenBy(later).first_open, WrittenBy(old).sequence);
 
-  api::Caller bob{.name = "bob"};
+  api::FileClient bob{.name = "bob"};
   bob.author.bytes.fill(1);
-  askers.Put("other", std::make_shared<const api::Caller>(bob));
+  askers.Put("other", api::MakeCaller(bob));
   EXPECT_NE(WrittenBy(AwaitCall(&bridge)).client, WrittenBy(old).client);
 }
 

@@ -35,7 +35,7 @@ class ScriptedDoor final : public engine::QueuedClients<ports::ClientPort> {
   void SetFacts(const ports::NodeFacts& now) override { facts = now; }
   void ListInterrupted(std::vector<engine::ReturnAddress>* list) override { *list = hurried; }
 
-  void SetCallers(ports::Callers /*callers*/, bool /*plain_links*/) override {}
+  void SetCallers(const access::CallerTablePtr& /*callers*/) override {}
   void SetFormed(const Hash& /*block_1*/) override {}
   [[nodiscard]] std::uint64_t dropped() const override { return 0; }
   [[nodiscard]] std::uint64_t unsent() const override { return 0; }
@@ -159,7 +159,7 @@ TEST_F(ServiceTest, AReadOnlyTransactionTakesNoBlockAndCannotWrite) {
   EXPECT_EQ(Await<api::Answer>(Send(api::RangeCall{.transaction = "junk"})).code, Code::kUsage);
   EXPECT_EQ(memory_.machine->applied(), put.slot);
 
-  caller_ = std::make_shared<api::Caller>(api::Caller{.name = "reader", .prefixes = {"a"}});
+  caller_ = api::MakeCaller({.name = "reader", .prefixes = {"a"}});
   EXPECT_EQ(read(reads).code, Code::kConditionFailed);
   EXPECT_EQ(read({.otherwise = {api::TxnGet{{"b"}}}}).code, Code::kDenied);
 }
@@ -210,8 +210,7 @@ TEST_F(ServiceTest, AClientWithPrefixesSeesOnlyItsOwnKeysOfALease) {
   };
   EXPECT_EQ(keys({.lease = 5}), "a b/1 b/x/2 c d/1 e ");
   Write(Op::kPut, "f", "later");
-  caller_ = std::make_shared<const api::Caller>(
-      api::Caller{.name = "some", .prefixes = {"d/", "b/x/", "b/"}});
+  caller_ = api::MakeCaller({.name = "some", .prefixes = {"d/", "b/x/", "b/"}});
   EXPECT_EQ(keys({.lease = 5}), "b/1 b/x/2 d/1 ");
   EXPECT_EQ(keys({.from = "b/2", .to = "d", .lease = 5}), "b/x/2 ");
   EXPECT_EQ(keys({.from = "e", .lease = 5}), "");

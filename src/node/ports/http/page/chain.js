@@ -163,7 +163,8 @@ export class Chain {
     }
     const isBytes = typeof value === 'string' || value?.base64 !== undefined;
     const detail = value?.compare ? h('div', {}, expandable(value, SHOWN_TEXT, (txn, most) => transactionLines(txn, most).join('\n')))
-      : value ? [' = ', expandable(isBytes ? value : JSON.stringify(value), SHOWN_TEXT)] : null;
+      : value?.change ? expandable(value.change, SHOWN_TEXT)
+        : value ? [' = ', expandable(isBytes ? value : JSON.stringify(value), SHOWN_TEXT)] : null;
     return h('li', {}, h('b', {}, op), ' ',
       key && h('button', { class: 'key', onclick: () => { $('block').close(); this.keys.show(key); } }, formatKey(key)), detail,
       h('small', {}, client === '0'.repeat(16) ? 'the cluster itself' : `${author ?? `client ${client}`}, request ${formatCount(sequence)}`));

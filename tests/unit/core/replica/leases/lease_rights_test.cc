@@ -17,7 +17,6 @@ const Author kNeighbour{{3}};
 class LeaseRightsTest : public testing::Test {
  protected:
   LeaseRightsTest() : ballot_(node_.Lead()) {
-    rights_.SetCallers({{"writer", api::Role::kWriter, {"app/"}, kWriter}});
     Apply(Made(kWriter, Op::kLease, api::EncodeGrant({kLease, 600})));
   }
 
@@ -48,20 +47,23 @@ class LeaseRightsTest : public testing::Test {
     EXPECT_EQ(node_.machine().applied(), node_.Tip());
   }
   /// Why a request of the batch is refused; empty if none is.
-  std::string Refusal(std::vector<Request> batch) {
-    const std::size_t size = batch.size();
-    const auto refused = rights_.RemoveDenied(&batch, node_->acceptor().log(), node_.machine());
-    EXPECT_EQ(batch.size() + refused.size(), size);
-    for (const auto& [request, why] : refused) {
-      EXPECT_EQ(request.op, Op::kRevoke);
-      EXPECT_EQ(why.code(), Code::kDenied);
+  std::string Refusal(const std::vector<Request>& batch) {
+    LeaseRights rights(node_->acceptor().log(), node_.machine());
+    for (const Request& request : batch) {
+      const Status status =
+          rights.Admit(request, request.author == kWriter && writer_ ? &*writer_ : nullptr);
+      if (!status.ok()) {
+        EXPECT_EQ(request.op, Op::kRevoke);
+        EXPECT_EQ(status.code(), Code::kDenied);
+        return status.message();
+      }
     }
-    return refused.empty() ? "" : refused.front().status.message();
+    return "";
   }
 
   OneNode node_;
   Ballot ballot_;
-  LeaseRights rights_;
+  std::optional<api::Rights> writer_ = api::RightsOf({"writer", api::Role::kWriter, {"app/"}});
   ClientId client_ = 0;
 };
 
@@ -71,7 +73,7 @@ TEST_F(LeaseRightsTest, AWriterEndsItsLeaseOnlyWhileAllOfItsKeysAreWithinItsPref
   EXPECT_EQ(Refusal({End(kWriter)}), "");
   Apply(Put(kAdmin, "secret"));
   const std::string why = Refusal({End(kWriter)});
-  EXPECT_NE(why.find("outside the prefixes"), std::string::npos);
+  EXPECT_NE(why.find("may not write"), std::string::npos);
   EXPECT_EQ(why.find("secret"), std::string::npos);
   EXPECT_EQ(Refusal({End(kAdmin)}), "");
   EXPECT_EQ(Refusal({End(kNeighbour)}), "") << "the state tells it that there is no such lease";
@@ -94,12 +96,10 @@ TEST_F(LeaseRightsTest, AKeyCountsThatTheSameBlockAttachesBefore) {
 
 TEST_F(LeaseRightsTest, ThePrefixesAreThoseOfNow) {
   Apply(Put(kWriter, "app/1"));
-  rights_.SetCallers({{"writer", api::Role::kWriter, {"web/"}, kWriter}});
+  writer_ = api::RightsOf({"writer", api::Role::kWriter, {"web/"}});
   EXPECT_NE(Refusal({End(kWriter)}), "");
-  rights_.SetCallers({{"admin", api::Role::kAdmin, {}, kAdmin}});
+  writer_.reset();
   EXPECT_NE(Refusal({End(kWriter)}).find("does not know"), std::string::npos);
-  rights_.SetCallers({});
-  EXPECT_EQ(Refusal({End(kWriter)}), "");
 }
 
 }  // namespace

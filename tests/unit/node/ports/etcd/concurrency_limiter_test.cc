@@ -35,7 +35,7 @@ TEST(PlacesTest, OneClientWithManyConnectionsLeavesAQuarterToTheOthers) {
   const std::string connections = "abcdX";
   std::string begun;
   const auto take = [&](const std::string& client, const char* connection) {
-    return places.Acquire(std::make_shared<api::Caller>(api::Caller{.name = client}), connection,
+    return places.Acquire(api::MakeCaller({.name = client}), connection,
                           [&begun, connection] { begun += *connection; });
   };
   const auto first = take("greedy", &connections.at(0));

@@ -51,9 +51,13 @@ TEST(GuardTest, OnlyPagesOfTheClusterMayAsk) {
 }
 
 TEST(GuardTest, WhereLinksHaveKeysARequestIsServedForWhoHasItsToken) {
-  const auto ann = std::make_shared<const api::Caller>(api::Caller{.name = "ann"});
+  const auto ann = api::MakeCaller({.name = "ann"});
   const Authenticator rule{
-      .find_by_token = [&](const std::string& token) { return token == "ann's" ? ann : nullptr; },
+      .find_caller = [&](const net::http::Request& request) -> Result<api::CallerPtr> {
+        return request.token == "ann's"   ? Result<api::CallerPtr>(ann)
+               : request.token == "early" ? Status::Unavailable("starting")
+                                          : Status::Denied("unknown");
+      },
       .is_public = [](const net::http::Request& request) { return request.path == "/livez"; }};
   const auto served_for = [&](const std::string& path, const std::string& token) {
     std::shared_ptr<const api::Caller> caller;
@@ -64,6 +68,7 @@ TEST(GuardTest, WhereLinksHaveKeysARequestIsServedForWhoHasItsToken) {
   EXPECT_EQ(served_for("/livez", ""), "nobody");
   EXPECT_EQ(served_for("/keys", ""), "401");
   EXPECT_EQ(served_for("/keys", "bob's"), "401");
+  EXPECT_EQ(served_for("/keys", "early"), "503");
   EXPECT_EQ(served_for("/keys", "ann's"), "ann");
 }
 

@@ -162,9 +162,10 @@ TEST_F(HttpDoorTest, WhoComesBeforeTheClientsAreKnownWaitsAndIsNotRefused) {
     door.loop().PostAndWait([] {});
   }
   EXPECT_EQ(door.traffic().connections, 0U);
-  api::Caller ann{.name = "ann"};
+  api::FileClient ann{.name = "ann"};
   ann.token_hash = chain::Sha256("ann's");
-  door.SetCallers({{keys::PublicKey{}, std::make_shared<const api::Caller>(ann)}}, false);
+  door.SetCallers(std::make_shared<const access::CallerTable>(
+      access::FileAccess{.clients = {{{1}, ann}}}, api::Users{}, access::Startup::kDone, 1));
   EXPECT_EQ(early.ReadAll().find("HTTP/1.1 200"), 0U);
 }
 

@@ -1,11 +1,11 @@
-#include "node/ports/session_id.h"
+#include "core/access/session_id.h"
 
 #include <algorithm>
 
 #include "base/common/coding.h"
 #include "core/chain/sha256.h"
 
-namespace cairn::ports {
+namespace cairn::access {
 
 ClientId SessionOf(const Author& author, ClientId client) {
   if (author.IsNone()) {
@@ -18,4 +18,4 @@ ClientId SessionOf(const Author& author, ClientId client) {
   return std::max<ClientId>(1, reader.U64());
 }
 
-}  // namespace cairn::ports
+}  // namespace cairn::access
