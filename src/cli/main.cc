@@ -115,7 +115,7 @@ void AddServer(CLI::App* app, cairn::cli::ServerArgs* command, int* exit_code) {
       ->envname("CAIRN_LISTEN");
   server
       ->add_option("--cluster-version", command->cluster_version,
-                   "Has no effect: every cluster runs at version 5")
+                   "Has no effect: a new cluster forms at the newest version")
       ->check(CLI::Range(cairn::kFirstVersion, cairn::kNewestVersion).description(""))
       ->type_name("N")
       ->envname("CAIRN_CLUSTER_VERSION");

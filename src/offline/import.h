@@ -40,7 +40,6 @@ struct ImportOptions {
   std::optional<Revision> bump = {};
   std::vector<api::FileClient> file_clients = {};  ///< No user gets one of their names.
   bool accepts_certificates = false;
-};  ///< No user gets one of these names.
 };
 
 struct ImportResult {

@@ -239,7 +239,8 @@ void CarelessClient::Alter(api::LeaseCall* lease) {
 /// must know of. That includes kRetain, because every decodable policy is valid.
 void CarelessClient::Alter(api::ManageCall* manage) {
   using Kind = api::ManageCall::Kind;
-  auto& [kind, node, version, skipped_nodes, policy, slot, address, learner, if_ready] = *manage;
+  auto& [kind, node, version, skipped_nodes, policy, slot, address, learner, if_ready, reserves] =
+      *manage;
   do {
     kind = static_cast<Kind>(random_.Between(1, static_cast<std::uint64_t>(Kind::kLast)));
   } while (kind == Kind::kRetain);
@@ -247,7 +248,7 @@ void CarelessClient::Alter(api::ManageCall* manage) {
   version = AnyOf<ClusterVersion>({0, std::numeric_limits<ClusterVersion>::max()});
   slot = kind == Kind::kPrune ? net::kMaxPlausible - 1 : OddNumber();
   AlterSome(&skipped_nodes, &policy.drop_hashes, &address.client_port, &address.peer_port, &learner,
-            &if_ready);
+            &if_ready, &reserves);
 }
 
 void CarelessClient::Alter(api::HeadCall* head) {

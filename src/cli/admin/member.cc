@@ -123,7 +123,7 @@ Result<client::MemberChangeRequest> BuildMemberRequest(client::Client* client, M
   if (kind == MemberKind::kAdd && membership.table.IsReserved(request.node)) {
     const Member& reserved = *membership.table.Find(request.node);
     wanted.reserved = &reserved.address;
-    wanted.host = wanted.host.empty() && listed == nullptr ? reserved.address.host : wanted.host;
+    wanted.host = wanted.host.empty() ? reserved.address.host : wanted.host;
     request.learner = reserved.role == MemberRole::kLearner;
   }
   if (wanted.host.empty() && listed != nullptr && (wanted.key || !wanted.name.empty())) {

@@ -156,9 +156,14 @@ int ChangeUser(const Invocation& command, const std::string& op, const Result<Us
     return ReportAdminOutcome(command, op, outcome);
   }
   std::string message = outcome.result.ok() ? done : "";
+  if (!outcome.result.ok()) {
+    outcome.result.message =
+        "no majority has confirmed the change, which may still be applied; keep any new "
+        "credentials, and check the result with `cairn user list`";
+  }
   if (!created.files.empty()) {
     outcome.json_fields["files"] = created.files;
-    message += "Its credentials are in " + text::JoinWords(created.files) + ".\n";
+    message += "The new credentials are in " + text::JoinWords(created.files) + ".\n";
   }
   if (!created.token.empty()) {
     outcome.json_fields["token"] = created.token;

@@ -11,9 +11,9 @@
 #include "base/keys/pem.h"
 #include "base/password/password.h"
 #include "base/text/text.h"
-#include "config/file_edit.h"
 #include "config/issue_certificates.h"
 #include "core/chain/sha256.h"
+#include "offline/output_file.h"
 
 namespace cairn::cli {
 namespace {
@@ -91,7 +91,8 @@ Status CreateUserCertificate(const config::Cluster& cluster, const std::string& 
   CAIRN_RETURN_IF_ERROR(issued.status());
   for (const auto& [path, text, mode] : {std::tuple(user + "-key.pem", issued->key, 0600),
                                          std::tuple(user + ".pem", issued->certificate, 0644)}) {
-    CAIRN_RETURN_IF_ERROR(config::CreateTextFile(path, text, mode));
+    CAIRN_RETURN_IF_ERROR(
+        offline::WriteOutput(path, {.name = "a certificate", .mode = mode}, text));
     created->files.push_back(path);
   }
   return PinCertificate(user, user + ".pem", issued->certificate, &created->stored);

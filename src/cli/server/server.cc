@@ -298,11 +298,12 @@ Status FlushForStop(const node::DurableState& durable) {
 }
 
 void WarnIfOldClusterVersion(const ServerArgs& args) {
-  if (args.cluster_version < kFloorVersion) {
+  if (args.cluster_version < kNewestVersion) {
     spdlog::warn(
-        "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because this release runs "
-        "every cluster at version {}: remove the setting",
-        kFloorVersion);
+        "--cluster-version and CAIRN_CLUSTER_VERSION have no effect, because a new cluster forms "
+        "at "
+        "version {} if all its nodes support it: remove the setting",
+        kNewestVersion);
   }
 }
 

@@ -17,7 +17,7 @@ struct ServerArgs {
   std::string trace = {};  ///< The kinds of events to log, as with `trace on`; empty means none.
   LogStyle log = {};
   std::string listen = {};  ///< The bind address; defaults to the host in the cluster file.
-  ClusterVersion cluster_version = kFloorVersion;  ///< A lower value only causes a warning.
+  ClusterVersion cluster_version = kNewestVersion;  ///< A lower value only causes a warning.
   /// The minimum bytes of blocks between checkpoints; 0 selects the default.
   std::uint64_t checkpoint_bytes = 0;
   std::string archive = {};  ///< The directory for pruned blocks; empty means none.

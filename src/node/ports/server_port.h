@@ -19,7 +19,11 @@ namespace cairn::ports {
 class ServerPort : public Bridge {
  public:
   void SetCallers(const access::CallerTablePtr& callers) override {
+    const bool required_certificate = this->callers()->file().requires_certificate;
     Bridge::SetCallers(callers);
+    if (callers->file().requires_certificate && !required_certificate) {
+      server_->CloseConnections();  // Their open calls may have been admitted without one.
+    }
     server_->Start();
   }
   void ListOutages(std::vector<std::string>* notes) const override {

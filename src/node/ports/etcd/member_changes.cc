@@ -141,10 +141,16 @@ bool IsPeerPortInUse(const Members& table, const MemberAddress& address) {
 
 /// Completes a node of which only the host and peer port are known. It gets the lowest free id, and
 /// the same offset between its peer and client ports as the serving node.
-RpcStatus CompleteNewMember(const api::StatusReport& report, Member* node) {
-  node->id = 1;
-  while (report.members.table.Find(node->id) != nullptr) {
-    ++node->id;
+RpcStatus CompleteNewMember(const api::StatusReport& report, bool has_keys, Member* node) {
+  const Members& table = report.members.table;
+  const auto is_taken = [&](NodeId id) { return table.Find(id) != nullptr; };
+  // Cluster files and key files may still describe a removed node, so other ids come first.
+  const auto is_stale = [&](NodeId id) { return has_keys && table.FindRemoval(id) != nullptr; };
+  node->id = kMaxNodes + 1;
+  for (NodeId id = kMaxNodes; id >= 1; --id) {
+    if (!is_taken(id) && (node->id > kMaxNodes || !is_stale(id) || is_stale(node->id))) {
+      node->id = id;
+    }
   }
   if (node->id > kMaxNodes) {
     return EtcdError(GrpcCode::kFailedPrecondition,
@@ -200,7 +206,9 @@ RpcStatus Serve(Job* job, const etcdserverpb::MemberAddRequest& request,
       return PeerUrlInUseError();
     }
     Member node = listed;
-    if (RpcStatus status = node.id == 0 ? CompleteNewMember(before, &node) : RpcStatus();
+    if (RpcStatus status = node.id == 0
+                               ? CompleteNewMember(before, job->port().bridge().has_keys(), &node)
+                               : RpcStatus();
         !status.ok()) {
       return status;
     }

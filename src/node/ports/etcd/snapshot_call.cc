@@ -172,21 +172,30 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
   void FetchUsers() {
     task_.Stop();
     task_.Run(&node_call_.emplace(api::UsersCall{.with_secrets = true}),
-              [this](Task::Event /*end*/) {
-                if (!node_call_->status().ok()) {
-                  return End(ToRpcStatus(node_call_->status()));
-                }
-                RunOnDiskThread(
-                    [users = std::move(std::get<api::Answer>(node_call_->reply()).value),
-                     has_keys = port_->bridge().has_keys(),
-                     revision = scan_->summary().revision](DiskState* state) {
-                      if (has_keys) {
-                        state->file.EnableAuth(users);
-                      }
-                      return state->file.EndKeys(revision);
-                    },
+              [this](Task::Event /*end*/) { AddUsers(); });
+  }
+
+  void AddUsers() {
+    if (!node_call_->status().ok()) {
+      return End(ToRpcStatus(node_call_->status()));
+    }
+    if (port_->bridge().has_keys()) {
+      api::Users all = api::DecodeUsers(std::get<api::Answer>(node_call_->reply()).value).value();
+      if (std::ranges::none_of(all.users, [](const auto& entry) {
+            return entry.second.roles.contains(api::kRoot) &&
+                   !entry.second.credentials.password_hash.empty();
+          })) {
+        port_->warn(
+            "no admin has a password, so only an admin's certificate can manage an etcd that "
+            "restores "
+            "this snapshot; run `cairn user add root --role admin --with password`, and save it "
+            "again");
+      }
+      state_->file.EnableAuth(std::move(all));
+    }
+    RunOnDiskThread([revision = scan_->summary().revision](
+                        DiskState* state) { return state->file.EndKeys(revision); },
                     &SnapshotCall::BuildChunk);
-              });
   }
 
   void BuildChunk() {
