@@ -24,8 +24,8 @@ from harness.cluster import PROGRAM, die_with_the_tests  # noqa: E402
 GOPATH = pathlib.Path("/usr/share/gocode")
 ETCD = GOPATH / "src/go.etcd.io/etcd"
 TESTED = re.compile("^TestCtlV3|^TestV3Curl")
-# Users, roles and alarms are not there. Certificates, members and snapshots need more of etcd than
-# be_etcd imitates.
+# Alarms can't be raised. Users and roles need a cluster with keys, which etcd_auth.py compares with
+# etcd. Certificates, members and snapshots need more of etcd than be_etcd imitates.
 # TestCtlV3Lock fails with etcd, too, and TestCtlV3GetFormat wants numbers that etcd makes of its own flags.
 LEFT_OUT = re.compile(
     "(Client|Peer|Auto|All)TLS$|TLSFlag|Auth|User|Role|Member(Add|Remove|Update)|Migrate|CertCN|Cipher"

@@ -1,4 +1,4 @@
-"""A store moves from a real etcd to cairn and back, with its keys, revisions, versions and leases.
+"""A store moves from a real etcd to cairn and back, with its keys, revisions, leases and users.
 
 In: cairn imports a snapshot of etcd, and the file of its stopped member. Out: etcd restores a
 snapshot of cairn, and takes writes and a compaction on it. The tools beside the program `etcd` save
@@ -22,7 +22,7 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 
 from harness.cluster import Cluster, die_with_the_tests, wait_until  # noqa: E402
 from harness.etcd_state import (  # noqa: E402
-    EVERYTHING, ask, encoded, etcdctl, fill, post, put, state_of)
+    EVERYTHING, ask, connect, encoded, etcdctl, fill, post, put, state_of)
 from harness.ports import Ports  # noqa: E402
 
 
@@ -43,7 +43,8 @@ class Etcd:
 
     def serves(self):
         with contextlib.suppress(OSError):
-            return post(self.port, "kv/range", key=encoded("any"))[0] == 200
+            status, body = post(self.port, "kv/range", key=encoded("any"))
+            return status == 200 or "user name is empty" in body.get("message", "")
         return False
 
     @contextlib.contextmanager
@@ -63,8 +64,8 @@ class Etcd:
             finally:
                 process.terminate()
 
-    def save(self, port, name):
-        etcdctl(port, "snapshot", "save", self.folder / name, program=self.client)
+    def save(self, port, name, *options):
+        etcdctl(port, "snapshot", "save", self.folder / name, *options, program=self.client)
         return self.folder / name
 
     def restore(self, file, name, *words):
@@ -76,9 +77,11 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def cairn_from(file, size=1, options=()):
+def cairn_from(file, size=1, options=(), has_keys=False):
     """The etcd port of a follower, if there is one. Without a file the cluster is empty."""
     with contextlib.closing(Cluster(size, etcd=True, prefix="cairn-etcd-snapshot-")) as cluster:
+        if has_keys:
+            assert cluster.cairn("keys", "init").code == 0
         if file:
             done = cluster.cairn("import", file, "--out", cluster.directory / "imported",
                                  "--bump-revision", "0", *options)
@@ -163,6 +166,51 @@ def move_nothing(etcd):
         check("etcd on the snapshot of an empty cairn", port, state)
 
 
+def rights_at(port):
+    """Returns, for each login, None if it fails, and else whether each request is allowed."""
+    rights = {}
+    for name in ("root", "web", "logs", "dormant"):
+        for password in (f"{name} pässword", "wrong"):
+            token = post(port, "auth/authenticate", name=name, password=password)[1].get("token")
+            rights[name, password] = token and [
+                is_allowed(port, token, path, key)
+                for path in ("kv/put", "kv/range") for key in ("web/1", "logs/1")]
+    return rights
+
+
+def is_allowed(port, token, path, key):
+    with contextlib.closing(connect(port)) as connection:
+        connection.request("POST", "/v3/" + path, json.dumps({"key": encoded(key)}),
+                           {"Authorization": token})
+        status = connection.getresponse().status
+    assert status in (200, 403), (path, key, status)
+    return status == 200
+
+
+def move_users(etcd):
+    root = "root:root pässword"
+    with etcd.running("users") as port:
+        for name, access in (("root", "READ"), ("web", "READWRITE"), ("logs", "WRITE")):
+            ask(port, "auth/user/add", name=name, password=f"{name} pässword")
+            ask(port, "auth/role/add", name=name)
+            ask(port, "auth/role/grant", name=name, perm={
+                "permType": access, "key": encoded(name + "/"), "range_end": encoded(name + "0")})
+            ask(port, "auth/user/grant", user=name, role=name)
+        # etcd 3.4 stores this password, but never accepts it.
+        ask(port, "auth/user/add", name="dormant", options={"no_password": True})
+        ask(port, "auth/user/changepw", name="dormant", password="dormant pässword")
+        ask(port, "auth/enable")
+        expected, file = rights_at(port), etcd.save(port, "users-of-etcd", "--user", root)
+    assert sum(map(bool, expected.values())) == 3, expected
+    with cairn_from(file, has_keys=True) as port:
+        assert (found := rights_at(port)) == expected, f"cairn gives other rights: {found}"
+        file = etcd.save(port, "users-of-cairn", "--user", root)
+    etcd.restore(file, "restored-users")
+    with etcd.running("restored-users") as port:
+        assert (found := rights_at(port)) == expected, f"etcd gives other rights: {found}"
+    print("ok: users keep their passwords and rights, in cairn and back in etcd", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -184,6 +232,7 @@ def main():
         if etcd.utility != etcd.client:  # Only etcdutl has a margin.
             move_bumped(etcd, file, state)
         move_nothing(etcd)
+        move_users(etcd)
 
 
 if __name__ == "__main__":

@@ -104,7 +104,7 @@ class EtcdExpectations(ProcessTest):
         user = ("--user", "app:old password")
         self.assertIn("permission denied", port.ctl(*user, "watch", "other").stderr)
         for words in (("user", "list"), ("role", "add", "r"), ("auth", "enable")):
-            self.assertIn("[[client]]", port.ctl(*user, *words).stderr)
+            self.assertIn("permission denied", port.ctl(*user, *words).stderr)
 
 
 class EtcdUnreadResultsMemory(ProcessTest):

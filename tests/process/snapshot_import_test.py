@@ -64,8 +64,9 @@ class SnapshotImport(ProcessTest):
         self.start(done)
         self.assertEqual(state_of(self.port), state)
         self.assert_past_begins_at(state["revision"])
-        self.assertIn('users of etcd are left out: "root" and "web"', done.err)
-        self.assertIn('roles of etcd are left out: "reader"', done.err)
+        left_out = "of etcd are left out, because the snapshot has authentication disabled"
+        self.assertIn(f'users {left_out}: "root" and "web"', done.err)
+        self.assertIn(f'roles {left_out}: "reader"', done.err)
         self.assertNotIn("checksum", done.err)
 
     def test_a_bare_file_of_3_5_through_a_pipe_with_a_margin(self):
@@ -78,7 +79,8 @@ class SnapshotImport(ProcessTest):
         self.assert_past_begins_at(state["revision"] + 1000)
         self.assertEqual(done.json["snapshot"],
                          {"checksum": False, "users_left_out": ["root", "web"],
-                          "roles_left_out": ["reader"], "keys_without_their_lease": []})
+                          "roles_left_out": ["reader"], "passwords_left_out": [],
+                          "keys_without_their_lease": []})
 
     def test_a_damaged_snapshot_is_refused_and_nothing_is_written(self):
         snapshot, _ = sample("3.5")
