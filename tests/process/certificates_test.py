@@ -5,6 +5,7 @@ import datetime
 import http.client
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -40,6 +41,8 @@ class Certificates(ProcessTest):
         self.edit('name = "billing"\n',
                   'name = "billing"\nprefixes = ["billing/"]\n'
                   f'token_sha256 = "{made["token_sha256"]}"\n')
+        # Without its pin, "kube" also accepts the certificates that these tests make.
+        self.edit(re.search("certificate_sha256 = .*", self.cluster.config.read_text())[0], "")
         self.authority = (self.certs / "ca.pem").read_text()
         self.cluster.form()
         self.http, self.etcd = self.cluster.http_port(1), self.cluster.etcd_port(1)
@@ -187,9 +190,10 @@ class Certificates(ProcessTest):
                          ("node1", "it is not for clients")):
             self.assertEqual(self.puts(who, "a"), [None, None], who)
             self.cluster[1].says(f"refused the certificate .*{why}")
-        for subject, why in (("/CN=kube\n\x1b[2J", r'"kube\\n\\x1b\[2J" .*: no \[\[client\]\]'),
-                             ("/O=kube", "it has no common name"),
-                             ("/CN=kube/CN=admin", "several common names"),
+        for subject, why in (("/CN=kube\n\x1b[2J", r'"kube\\n\\x1b\[2J" .*no control char'),
+                             ("/CN=billing", "no user or .* accepts its key"),
+                             ("/O=kube", "not have exactly one common name"),
+                             ("/CN=kube/CN=admin", "exactly one(?s:.*)exactly one"),
                              ("/CN=node1", "the name of a node")):
             self.make("odd", subject)
             self.assertEqual(self.puts("odd", "a"), [401, 403], subject)

@@ -31,16 +31,16 @@ def etcd_put(cluster, size, **options):
 class Gate(ProcessTest):
     def test_a_request_for_an_older_version_is_ignored_with_a_warning(self):
         cluster = self.make_cluster(3)
-        cluster.form(lambda node: ["env", f"CAIRN_CLUSTER_VERSION={(1, 4, 5)[node.id - 1]}"])
-        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {5})
+        cluster.form(lambda node: ["env", f"CAIRN_CLUSTER_VERSION={(1, 5, 6)[node.id - 1]}"])
+        self.assertEqual({node["cluster_version"] for node in cluster.settle()}, {6})
         self.assertEqual(["have no effect" in node.log() for node in cluster.nodes.values()],
                          [True, True, False])
-        for words, code in (((), 0), (("--dry-run",), 0), (("--to", "5"), 0), (("--to", "4"), 2),
-                            (("--to", "6"), 2), (("--without", "7"), 2)):
+        for words, code in (((), 0), (("--dry-run",), 0), (("--to", "6"), 0), (("--to", "5"), 2),
+                            (("--to", "7"), 2), (("--without", "7"), 2)):
             done = cluster.cairn("upgrade", *words)
             self.assertEqual(done.code, code, done)
         again = cluster.cairn("upgrade", "--json").json
-        self.assertEqual((again["cluster_version"], again["changed"]), (5, False))
+        self.assertEqual((again["cluster_version"], again["changed"]), (6, False))
         cluster.stop()
         self.assertEqual(cluster.cairn("upgrade", "--dry-run", "--timeout", "0.2").code, 4)
 

@@ -73,7 +73,8 @@ class Prefixes(_LimitedClient):
 
     def test_its_lease_does_not_end_with_a_key_of_others(self):
         lease = self.lease_with(["app/own"], "other")
-        self.assertIn("outside the prefixes", self.app("lease", "revoke", lease, code=7).err)
+        self.assertIn("a key that this client may not write",
+                      self.app("lease", "revoke", lease, code=7).err)
         for node_id in self.cluster.nodes:  # whoever leads, and whoever forwards
             refusal = self.etcd(node_id, "lease/revoke", ID=str(int(lease, 16)))
             self.assertEqual(refusal.get("error"), "etcdserver: permission denied")
@@ -174,9 +175,9 @@ class AppendPrefixes(_LimitedClient):
         self.assertEqual(self.cluster.get("log/beside"), b"v")
         self.assertIsNone(self.cluster.get("log/later"))
 
-    def test_with_keys_the_lists_of_users_and_roles_are_not_served(self):
+    def test_a_writer_may_not_list_the_users_and_roles(self):
         for kind in ("user", "role"):
-            self.assertEqual(self.etcd(1, f"auth/{kind}/list")["code"], 12)
+            self.assertEqual(self.etcd(1, f"auth/{kind}/list")["code"], 7)
 
     def test_a_transaction_appends_all_of_its_keys_or_none(self):
         self.app("txn", stdin=b"\nput log/a 1\nput log/b 1\n\n")

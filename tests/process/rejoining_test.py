@@ -71,10 +71,10 @@ class Rejoining(ProcessTest):
 
     def test_the_advice_after_a_removal_lets_a_wiped_node_rejoin(self):
         cluster = self.make_cluster(4).form()
-        self.assertIn("Do not just delete the entry", cluster.member("remove", 4).err)
-        status = cluster.cairn("status").text
-        self.assertRegex(status, "node 4 was removed.*replace the file by .*member list --toml")
-        self.assertNotIn("delete its entry", status)
+        cluster.member("remove", 4)
+        cluster.settle(1, 2, 3)
+        # The first file still lets a wiped node rejoin.
+        self.assertEqual([report_of(cluster, node)["differences"] for node in (1, 2, 3)], [[]] * 3)
 
         cluster.delist(4)
         refused = cluster.cairn("keys", "reload")
@@ -100,9 +100,9 @@ class Rejoining(ProcessTest):
     def test_the_advice_after_an_addition_ends_the_complaint_about_the_file(self):
         cluster = self.make_cluster(1).form()
         cluster.enlist(2).start()
-        self.assertIn("run `cairn keys reload`", cluster.member("add", 2).err)
+        cluster.member("add", 2)
         self.assertRegex(cluster.cairn("status").text,
-                         "node 2 is a member, .* when this node read it.*`cairn keys reload`")
+                         "names no majority of the voters.*member list --toml.*`cairn keys reload`")
         self.ok(cluster, "wait", "--same-tip")
         self.ok(cluster, "keys", "reload")
         self.assertEqual(differences(cluster), [])

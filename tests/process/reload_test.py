@@ -88,7 +88,7 @@ class Reload(ProcessTest):
             "http_cert": ('http_cert = "old.pem"\nhttp_key = "old.key"', "")}
         # Other tests show that a reload applies these, or refuses the whole file.
         others = {"name", "key", "insecure", "plain_links", "http_key", "http_client_ca", "id",
-                  "host", "client_port", "peer_port"}
+                  "host", "client_port", "peer_port", "require_client_certificate"}
         page = pathlib.Path(__file__).parents[2] / "docs/reference/configuration.md"
         settings = re.findall(r"(?m)^\| `(\w+)` ", page.read_text().split("## `[[client]]`")[0])
         self.assertEqual(set(settings), others | set(changes))

@@ -253,7 +253,7 @@ class RestoreOptions(ProcessTest):
         self.assertEqual(revisions, sorted(set(revisions)))
         self.assertLess(revisions[-1], 10**14)
 
-    def test_an_import_has_version_5_although_version_4_is_requested(self):
+    def test_an_import_has_version_6_although_version_4_is_requested(self):
         value = b"x" * 100_000
         self.ok("put", "large", "-", stdin=value)
         export = self.ok("export").out
@@ -261,7 +261,7 @@ class RestoreOptions(ProcessTest):
                                      stdin=export)
         self.assertEqual((refused.code, self.out.exists()), (2, False), refused)
         self.rebuild("import", "-", "--cluster-version", "4", stdin=export)
-        self.assertEqual(self.cluster.status()["cluster_version"], 5)
+        self.assertEqual(self.cluster.status()["cluster_version"], 6)
         self.assertEqual(self.cluster.get("large"), value)
         self.cluster.stop()
         self.ok("verify", self.cluster[1].data)

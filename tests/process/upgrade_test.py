@@ -6,6 +6,7 @@ import tarfile
 
 from harness.case import ProcessTest, steady_leader
 from harness.cluster import run_cairn, wait_until
+from harness.etcd_port import EtcdPort, b64
 from harness.samples import SAMPLES, extract, fields_of, outcome_of, unpack
 
 ARCHIVES = sorted(SAMPLES.glob("*.tar.xz"))
@@ -13,10 +14,11 @@ CLUSTERS = sorted(SAMPLES.glob("clusters/*.xz"))
 IN_TODAYS_FORMAT = "ed3ff7d.tar.xz"
 
 
-def await_version_5(cluster):
-    """The first leader raises a lower version without being asked."""
-    wait_until("all nodes are at cluster version 5",
-               lambda: {node["cluster_version"] for node in cluster.status()["nodes"]} == {5})
+def await_version(cluster, recorded=None):
+    """The first leader raises a lower version to 5 without being asked, and never further."""
+    version = (recorded or {}).get("cluster_version", 5)
+    wait_until(f"all nodes are at cluster version {version}", lambda: {
+        node["cluster_version"] for node in cluster.status()["nodes"]} == {version})
 
 
 class Upgrade(ProcessTest):
@@ -32,7 +34,7 @@ class Upgrade(ProcessTest):
                 self.assertEqual("has the format of an older release" in verified.err,
                                  archive.name != IN_TODAYS_FORMAT, verified)
                 cluster.start()
-                await_version_5(cluster)
+                await_version(cluster)
                 self.assertEqual(cluster.get("key1"), b"new value")
                 self.assertEqual(cluster.cairn("get", "key2").code, 3)
                 self.assertTrue(cluster.get("key8").startswith(b"value 8"))
@@ -57,7 +59,7 @@ class Upgrade(ProcessTest):
                 cluster.verify_all()
                 cluster.start()
                 steady_leader(cluster)
-                await_version_5(cluster)
+                await_version(cluster, recorded)
                 self.check_answers(cluster, recorded)
                 self.check_leases(cluster, recorded)
                 self.check_keys(cluster)
@@ -88,7 +90,7 @@ class Upgrade(ProcessTest):
             steady_leader(cluster)
             self.check_answers(cluster, recorded)
             cluster.put("restored", "yes")
-            await_version_5(cluster)
+            await_version(cluster, recorded)
             cluster.kill()
             restored += 1
         self.assertGreater(restored, 0)
@@ -178,6 +180,31 @@ class Upgrade(ProcessTest):
         cluster.settle()
 
 
+class StoredUsers(ProcessTest):
+    def test_the_credentials_rights_and_names_of_version_6_stay(self):
+        cluster = self.make_cluster(3, name="upgrade", etcd=True)
+        secrets = unpack(SAMPLES / "clusters/version-6.tar.xz", cluster)["secrets"]
+        cluster.config.write_text(cluster.config.read_text().replace(
+            "id = 1\n", f"id = 1\netcd_port = {cluster.etcd_port(1)}\n"))
+        shutil.rmtree(cluster[1].data / "state")  # Node 1 loads the base, and replays the blocks.
+        cluster.start()
+        cluster.settle()
+        for node_id in cluster.nodes:
+            codes = [cluster.cairn("put", key, "", "--key", cluster.directory / f"keys/{user}.key",
+                                   "--node", str(node_id)).code
+                     for user, key in (("team", "team/1"), ("team", "revoked/1"),
+                                       ("removed", "team/1"))]
+            self.assertEqual(codes, [0, 7, 7])
+        for name, secret in secrets.items():
+            login = EtcdPort(cluster, 1).call("auth/authenticate",
+                                              {"name": name, "password": secret})
+            port = EtcdPort(cluster, 1, Authorization=login["token"])
+            self.assertEqual(["header" in port.call("kv/put", {"key": b64(key)})
+                              for key in ("team/1", "revoked/1")], [True, name == "root"])
+        members = cluster.member("list", "--json").json["members"]
+        self.assertEqual([member["name"] for member in members], ["node1", "db2", "node3"])
+
+
 class RulesOfVersion1(ProcessTest):
     """A replay of old blocks must give the outcomes, revisions and digest that 0.6.0 recorded."""
 
@@ -225,7 +252,7 @@ class RulesOfVersion1(ProcessTest):
 
     def assert_takes_a_write_under_present_rules(self):
         """Version 1 would refuse this transaction, which deletes more than 4,096 keys."""
-        await_version_5(self.cluster)
+        await_version(self.cluster)
         done = self.cluster.cairn("txn", stdin=b'{"then": [{"del": "held/", "prefix": true}]}')
         self.assertEqual(done.code, 0, done)
         self.assertIsNone(self.cluster.get("held/extra"))

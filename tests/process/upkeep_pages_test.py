@@ -88,13 +88,17 @@ class UpkeepPages(ProcessTest):
     def test_clients_get_keys_tokens_and_certificates(self):
         self.cluster.form()
         for heading in (
-            "Add or remove a client",
+            "Users",
             "Tokens and TLS",
             "Client certificates",
             "Renew a certificate",
         ):
             self.shell(commands_in("security", heading))
-        self.assertIn("billing", self.shell("cairn history billing/1"))
+        self.assertIn("paid", self.shell("cairn history billing/1"))
+        users = json.loads(self.shell("cairn user list --json"))["users"]
+        self.assertEqual([user["name"] for user in users], ["admin", "app", "operator"])
+        job = commands_in("backup", "Scheduled backups").splitlines()[0]
+        self.shell(f"{job}\ncairn backup full.cairn --key backup.key")
 
     def test_a_receipt_is_checked(self):
         self.cluster.form()
@@ -105,6 +109,7 @@ class UpkeepPages(ProcessTest):
 
     def test_nodes_are_replaced_added_and_removed(self):
         cluster = self.cluster.form()
+        cluster.pin_key()  # As the guide on deployment does.
         cluster.kill(2)
         self.shell("cairn wait --down 2 --leader")
         for node, heading in (("2", "Replace a machine"), ("4", "Grow")):

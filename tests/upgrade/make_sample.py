@@ -13,8 +13,10 @@ import pathlib
 import re
 import shutil
 import socket
+import subprocess
 import sys
 import tarfile
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
@@ -43,9 +45,11 @@ TILE = 256
 LONG_KEY = 4000
 # A lease's time runs only while a node leads, so this only has to outlast one run of the test.
 LEASE_SECONDS = "300"
+PASSWORD = "correct horse"
 QUESTIONS = (
     ("get", "", "--prefix"),
     ("retain",),
+    ("user", "list"),
     ("history", "color"),
     ("history", "billing/1"),
     ("history", "account/a"),
@@ -88,6 +92,34 @@ def come_and_go(cluster, learner):
     (cluster.directory / "keys/node4.key").unlink()
 
 
+def add_users(cluster):
+    """The base will have these users. Returns their secrets that no file has."""
+    keys = cluster.directory / "keys"
+    ok(cluster, "user", "add", "team", "--prefix", "team/", "--prefix", "revoked/",
+       "--append-prefix", "log/", "--out", keys / "team.key")
+    ok(cluster, "user", "add", "removed", "--out", keys / "removed.key")
+    ok(cluster, "user", "add", "person", "--with", "password", "--member-of", "user:team",
+       stdin=PASSWORD.encode())
+    token = ok(cluster, "user", "add", "root", "--role", "admin", "--with", "token").text.strip()
+    ok(cluster, "user", "add", "cairn:any-certificate", "--read-prefix", "public/")
+    ok(cluster, "user", "remove", "blocked")
+    return {"person": PASSWORD, "root": token}
+
+
+def change_users(cluster):
+    """Only the blocks above the base have these changes. One of them fails."""
+    ok(cluster, "user", "revoke", "team", "--prefix", "revoked/")
+    ok(cluster, "user", "remove", "removed")
+    assert cluster.cairn("user", "add", "team", "--with", "token").code == 3
+    with tempfile.TemporaryDirectory() as folder:
+        pem = f"{folder}/worker.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj",
+                        "/CN=system:worker", "-keyout", f"{folder}/key", "-out", pem],
+                       check=True, capture_output=True)
+        ok(cluster, "user", "add", "system:worker", "--certificate", pem,
+           "--member-of", "cairn:backup")
+
+
 def write_across_restarts(cluster):
     """Each start puts the next large blocks into a new file."""
     for number in range(2):
@@ -114,7 +146,7 @@ def fill_index(cluster):
 
 
 def fill(cluster):
-    """Returns the words that accept the restore in the chain."""
+    """Returns the words that accept the restore in the chain, and the users' secrets."""
 
     def lease_with(*keys):
         lease = ok(cluster, "lease", "grant", LEASE_SECONDS, "--json").json["id"]
@@ -127,6 +159,7 @@ def fill(cluster):
     cluster.put("deleted", "soon")
     ok(cluster, "put", "pruned/large", "-", stdin=LARGE)
     cluster.put("account/a", "100")
+    secrets = add_users(cluster)
     accepted = restore(cluster)
     lease_with("other")
     come_and_go(cluster, learner=False)
@@ -134,6 +167,7 @@ def fill(cluster):
         cluster.put("pruned/counter", str(number))
     ok(cluster, "prune", "--yes")
     ok(cluster, "retain", "compacted")
+    change_users(cluster)
     cluster.put("billing/1", "paid", "--key", cluster.directory / "keys/billing.key")
     transfer = json.dumps({
         "compare": [{"key": "account/a", "value": "100"}],
@@ -166,7 +200,7 @@ def fill(cluster):
     fill_index(cluster)
     ok(cluster, "put", "contract", "signed", "--receipt", cluster.directory / "contract.proof",
        *accepted)
-    return accepted
+    return accepted, secrets
 
 
 def record(cluster):
@@ -179,6 +213,7 @@ def record(cluster):
     leases = ok(cluster, "lease", "list", "--json").lines
     return {
         "cluster_key": ok(cluster, "key").text.strip(),
+        "cluster_version": cluster.status()["cluster_version"],
         "leases": {lease["id"]: lease["seconds"] for lease in leases},
         "answers": [{"words": words, "lines": ok(cluster, *words, "--json").lines}
                     for words in (*QUESTIONS, past, chain)],
@@ -197,8 +232,10 @@ def sample_of_cluster(cluster):
     table = ok(cluster, "keys", "new", "billing", "--out", root / "keys/billing.key").text
     with cluster.config.open("a") as file:
         file.write(f'{table}prefixes = ["billing/"]\n')
-    accepted = fill(cluster.form())
-    recorded = {**record(cluster), "accepted": accepted}
+    cluster.config.write_text(
+        cluster.config.read_text().replace("id = 2\n", 'id = 2\nname = "db2"\n'))
+    accepted, secrets = fill(cluster.form())
+    recorded = {**record(cluster), "accepted": accepted, "secrets": secrets}
     ok(cluster, "backup", root / "incremental.cairn", "--after", root / "backup.cairn", *accepted)
     assert cluster.stop() == [0, 0, 0]
     return {
