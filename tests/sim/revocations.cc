@@ -223,11 +223,7 @@ class RevocationRun {
         world_.DelayStateWriter(node, random_.Below(300'000));
         break;
       case 7:
-        world_.Call(node,
-                    {.address = {},
-                     .body = api::ManageCall{.kind = api::ManageCall::Kind::kPrune,
-                                             .slot = world_.decided()}},
-                    [](const api::ReplyBody&) {});
+        world_.Prune(node, world_.decided(), [](const api::Answer&) {});
         break;
       default:
         world_.Heal();
@@ -237,9 +233,10 @@ class RevocationRun {
 
   /// Also finds the writes that got no answer.
   void CheckChain() {
+    const std::vector<BlockPtr> chain = world_.Eras().back().chain;
     for (const Right& right : rights_) {
       const Author author = access::AuthorOf(right.name, right.key);
-      for (const BlockPtr& block : world_.Eras().back().chain) {
+      for (const BlockPtr& block : chain) {
         if (right.revoked_slot != 0 && block->slot() > right.revoked_slot &&
             std::ranges::count(block->requests, author, &Request::author) > 0) {
           world_.Fail("users: block " + std::to_string(block->slot()) + " has a write of " +

@@ -106,7 +106,8 @@ Status CheckAuthor(const std::string& expected, const chain::VerifiedProof& veri
   return Status::Integrity(key ? found + ", not by " + text::Quote(expected)
                                : found + ", and a name matches only a client without a key. If " +
                                      text::Quote(expected) +
-                                     " has a `key` in the cluster file, pass that key to --author");
+                                     " has a `key` in the cluster file or in `cairn user list "
+                                     "--json`, pass that key to --author");
 }
 
 Status CheckAge(std::uint64_t max_age, const chain::VerifiedProof& verified) {

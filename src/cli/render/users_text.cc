@@ -97,6 +97,9 @@ text::Json UsersJson(const api::Users& users) {
                                 : user.is_in_file ? "file"
                                                   : "user"},
                      {"author", UserAuthorText(name, user)},
+                     {"key", user.credentials.key == LinkKey{}
+                                 ? text::Json()
+                                 : text::Json(keys::PublicKey{user.credentials.key}.ToBase64())},
                      {"credentials", CredentialKinds(user.credentials)},
                      {"certificates", text::Json::array()},
                      {"roles", user.roles},

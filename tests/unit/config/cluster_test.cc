@@ -76,7 +76,7 @@ TEST_F(ClusterTest, NamesTheKnownKeysWhenNoneIsNear) {
   EXPECT_EQ(ErrorOf(std::string("[cluster]\nname = \"x\"\nzzzzzzzzz = 1\n") + kNode1),
             ":3: unknown key \"zzzzzzzzz\" in [cluster]; known here: \"name\", \"allow_faults\", "
             "\"insecure\", \"plain_links\", \"etcd_progress_seconds\", \"key\", \"http_cert\", "
-            "\"http_key\", \"http_client_ca\"");
+            "\"http_key\", \"http_client_ca\", \"require_client_certificate\"");
 }
 
 TEST_F(ClusterTest, TheClusterKeyIsTakenInItsOwnFormOnly) {

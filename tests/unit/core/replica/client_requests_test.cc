@@ -36,7 +36,7 @@ class ClientRequestsTest : public ::testing::Test {
 using Tokens = std::vector<Token>;
 
 TEST_F(ClientRequestsTest, AWriteWaitsForALeaderAndGoesToEachThatFollows) {
-  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
   EXPECT_FALSE(requests_.empty());
   requests_.FollowLeader(2, BallotOf(6, 2));
   EXPECT_EQ(TakeWritesTo(2), Tokens{5});
@@ -53,9 +53,9 @@ TEST_F(ClientRequestsTest, AWriteWaitsForALeaderAndGoesToEachThatFollows) {
 
 TEST_F(ClientRequestsTest, ARepeatedWriteGoesToEachLeaderOnceAndSharesItsAnswer) {
   requests_.FollowLeader(2, BallotOf(6, 2));
-  requests_.Submit(5, PutOf(kClient, 1));
-  requests_.Submit(6, PutOf(kClient, 1));
-  requests_.Submit(7, PutOf(kClient, 1, "another key"));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
+  requests_.Submit(6, PutOf(kClient, 1), 0);
+  requests_.Submit(7, PutOf(kClient, 1, "another key"), 0);
   EXPECT_EQ(TakeWritesTo(2), (Tokens{5, 7}));
   requests_.FollowLeader(3, BallotOf(8, 3));
   EXPECT_EQ(TakeWritesTo(3), (Tokens{5, 7}));
@@ -67,9 +67,9 @@ TEST_F(ClientRequestsTest, ARepeatedWriteGoesToEachLeaderOnceAndSharesItsAnswer)
 
 TEST_F(ClientRequestsTest, ARepeatedWriteIsForwardedWhenTheFirstOneHasExpired) {
   requests_.FollowLeader(2, BallotOf(6, 2));
-  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
   node_->now += node_->options.timing.expire / 2;
-  requests_.Submit(6, PutOf(kClient, 1));
+  requests_.Submit(6, PutOf(kClient, 1), 0);
   node_->now += node_->options.timing.expire / 2;
   requests_.ExpireWaiting();
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kUnknownOutcome);
@@ -78,7 +78,7 @@ TEST_F(ClientRequestsTest, ARepeatedWriteIsForwardedWhenTheFirstOneHasExpired) {
 }
 
 TEST_F(ClientRequestsTest, AWrongRequestIsAnsweredAtOnce) {
-  requests_.Submit(5, PutOf(kClient, 1, ""));
+  requests_.Submit(5, PutOf(kClient, 1, ""), 0);
   requests_.Read(6, "", {});
   auto answers = TakeAnswers();
   EXPECT_EQ(answers[5].code, Code::kUsage);
@@ -88,7 +88,7 @@ TEST_F(ClientRequestsTest, AWrongRequestIsAnsweredAtOnce) {
 
 TEST_F(ClientRequestsTest, WhatALeaderHandsBackIsTriedAgain) {
   requests_.FollowLeader(2, BallotOf(6, 2));
-  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
   EXPECT_EQ(TakeWritesTo(2), Tokens{5});
   requests_.OnForwardAnswer({5, {Code::kUnavailable, "node 2 does not lead", 0, "", 0}});
   EXPECT_TRUE(TakeAnswers().empty());
@@ -99,10 +99,10 @@ TEST_F(ClientRequestsTest, WhatALeaderHandsBackIsTriedAgain) {
 TEST_F(ClientRequestsTest, ARefusalByOneLeaderSettlesNothingThatAnotherOneHasToo) {
   const ForwardAnswer full{5, {Code::kFull, "no room", 0, "", 3}};
   requests_.FollowLeader(2, BallotOf(6, 2));
-  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
   requests_.OnForwardAnswer(full);
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kFull);
-  requests_.Submit(5, PutOf(kClient, 2));
+  requests_.Submit(5, PutOf(kClient, 2), 0);
   requests_.FollowLeader(3, BallotOf(7, 3));
   requests_.OnForwardAnswer(full);
   EXPECT_EQ(TakeAnswers().at(5).code, Code::kUnknownOutcome);
@@ -110,10 +110,10 @@ TEST_F(ClientRequestsTest, ARefusalByOneLeaderSettlesNothingThatAnotherOneHasToo
 
 TEST_F(ClientRequestsTest, WhatWasGivenUpIsSurelyNotAppliedUnlessItWasOnItsWay) {
   requests_.FollowLeader(2, BallotOf(6, 2));
-  requests_.Submit(5, PutOf(kClient, 1));
+  requests_.Submit(5, PutOf(kClient, 1), 0);
   requests_.Read(6, "key", {});
   requests_.FollowLeader(0, {});
-  requests_.Submit(7, PutOf(kClient, 2));
+  requests_.Submit(7, PutOf(kClient, 2), 0);
   requests_.ExpireWaiting();
   EXPECT_TRUE(TakeAnswers().empty());
   node_->now += node_->options.timing.park;
@@ -145,7 +145,7 @@ TEST_F(ClientRequestsTest, ALeaderPutsARequestIntoOneBlockAndTellsAllWhoSentIt) 
 
 TEST_F(ClientRequestsTest, WhereKeysAreRequiredNoWriteWithoutAnAuthorEntersTheChain) {
   node_.Lead();
-  requests_.RequireAuthors(true);
+  node_->RebuildCallers({.clients = {{{1}, {"admin"}}}}, true);
   Request put = PutOf(kClient, 1);
   requests_.OnForwardWrite(2, {9, put});
   EXPECT_FALSE(requests_.HasQueuedWrites());

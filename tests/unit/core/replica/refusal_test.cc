@@ -77,7 +77,7 @@ TEST(RefusalTest, AKeyThatFillsHalfOfTheQueueLeavesRoomForOthers) {
   const Author greedy{{1}};
   for (Token token = 1; token <= kMaxQueuedRequests / 2 + 1; ++token) {
     node.Hear(2, ForwardRead{token, "key", {}, greedy});
-    node->Read(token, "key", greedy);
+    node->Read(token, "key", {greedy});
   }
   node->Read(kMaxQueuedRequests, "key", {{2}});
   node.Turns();

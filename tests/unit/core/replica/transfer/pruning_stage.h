@@ -60,7 +60,7 @@ class PruningStage : public ::testing::Test {
   }
   /// An admin calls, and node 2 confirms the leader.
   void Manage(const api::ManageCall& call) {
-    node()->Manage(++token_, call, kAdmin);
+    node()->Manage(++token_, call, {kAdmin});
     node().Pass(20'000);
     node().Hear(2, paxos::ProbeAck{ballot_, node().Said<paxos::Probe>().back().number});
     node().Turns();
