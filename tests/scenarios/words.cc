@@ -106,6 +106,8 @@ std::string RequestWords(const Request& request) {
       return "checkpoint";
     case Op::kPrune:
       return "prune";
+    case Op::kAuth:
+      return "auth";
     case Op::kSkip:
       return "skip";
     case Op::kReadmit:

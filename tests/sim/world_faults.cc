@@ -401,8 +401,14 @@ void World::EndAllFaults() {
   is_lost_ = nullptr;
   StopCopies();
   healed_ = now_;
+  // A program that is too old for the cluster is a fault too.
+  ClusterVersion needed =
+      left_out_.empty() ? kFloorVersion : std::max(kFloorVersion, left_out_.rbegin()->first);
   for (const NodeId id : ids_) {
-    if (release(id) == Release::kVersion4) {
+    needed = std::max(needed, nodes_.at(id).disk.version());
+  }
+  for (const NodeId id : ids_) {
+    if (SupportedBy(release(id)) < needed) {
       Install(id, Release::kPresent, 0);
     }
     Node& node = nodes_.at(id);

@@ -90,7 +90,7 @@ TEST_F(LedgerGateTest, ALaterClusterVersionIsRefusedByEveryReaderEvenBesideOlder
   Open()->Commit(Accept(1, {Gate(kNewestVersion + 1)}));
   const auto expect_refused = [](const Status& status) {
     EXPECT_EQ(status.code(), Code::kUsage);
-    EXPECT_NE(status.message().find("cluster version 6, and this program runs versions up to 5"),
+    EXPECT_NE(status.message().find("cluster version 7, and this program runs versions up to 6"),
               std::string::npos)
         << status.message();
   };
