@@ -128,7 +128,8 @@ class RandomMessages {
             true,
             true,
             {{Wide(), Wide()}, {Wide(), Wide()}, {Wide(), Wide()}, true, true, Wide(), AnySlot()},
-            true},
+            true,
+            AnySlot()},
         paxos::Prepare{Ballot(), AnySlot(), Ballot(), AnySlot(), AnyHash()},
         paxos::Promise{Ballot(), Ballot(), AnySlot(), AnySlot(), Chain(3), AnyHash(), AnySlot()},
         paxos::Refuse{Ballot()},
@@ -140,8 +141,8 @@ class RandomMessages {
         paxos::Blocks{Chain(5), AnySlot(), true},
         paxos::Probe{Ballot(), Wide(), {Wide(), Wide()}},
         paxos::ProbeAck{Ballot(), Wide()},
-        replica::ForwardWrite{Wide(), AnyRequest()},
-        replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor(), {}, {7, Node(), Wide()}},
+        replica::ForwardWrite{Wide(), AnyRequest(), Wide()},
+        replica::ForwardRead{Wide(), Bytes(40), {}, AnyAuthor(), {}, {7, Node(), Wide()}, Wide()},
         replica::ForwardRead{Wide(), "", api::LeaseCall{Wide(), true, AnyAuthor()}},
         replica::ForwardRead{Wide(), "", {}, AnyAuthor(), api::ManageCall{.node = Node()}},
         replica::ForwardAnswer{Wide(), Answer()},
@@ -198,6 +199,9 @@ class RandomMessages {
             api::FaultCall{api::FaultCall::Kind::kDelay, 0, Node(), 3000},
             api::TraceCall{api::kTraceDisk, Wide(), AnySlot(), Wide()},
             api::ReloadCall{},
+            api::UsersCall{},
+            api::UsersCall{.user = Bytes(40)},
+            api::UsersCall{.role = ""},
             api::BackupCall{api::BackupCall::Step::kParts, AnySlot(), AnySlot(), AnySlot(), Wide()},
             api::ManageCall{api::ManageCall::Kind::kPrune,
                             Node(),
@@ -205,7 +209,8 @@ class RandomMessages {
                             8,
                             {RetentionPolicy::Kind::kPeriod, 90, true},
                             AnySlot(),
-                            {"db4", 5001, 5101, 8001, 65'535, {7}},
+                            {"db4", 5001, 5101, 8001, 65'535, {7}, "fourth"},
+                            true,
                             true,
                             true},
             api::HeadCall{AnySlot(), AnySlot(), AnySlot() % 2 == 0},
@@ -390,7 +395,7 @@ inline auto Fields(const paxos::Heartbeat& m) {
   return std::tie(m.promised, m.leading, m.satisfied, m.heard, m.accepted, m.tip, m.decided, m.full,
                   m.sent, m.echo, m.held, m.behind_blocks, m.signer_key.bytes, m.watched, m.leaving,
                   m.base, m.checkpoint, m.digest, m.taking, m.reserve, m.kept, m.wall, m.stuck,
-                  m.wanted_test, m.was_stuck, m.is_test, m.digests, m.lacks_cluster_key);
+                  m.wanted_test, m.was_stuck, m.is_test, m.digests, m.lacks_cluster_key, m.applied);
 }
 inline auto Fields(const paxos::Prepare& m) {
   return std::tie(m.ballot, m.decided, m.accepted, m.tip, m.tip_hash);
@@ -429,7 +434,9 @@ inline auto Fields(const replica::Part& m) {
 inline auto Fields(const paxos::ProbeAck& m) { return std::tie(m.ballot, m.number); }
 inline auto Fields(const paxos::TakeOver& m) { return std::tie(m.ballot, m.tip); }
 inline auto Fields(const api::ManageCall& m) { return std::tie(m); }
-inline auto Fields(const replica::ForwardWrite& m) { return std::tie(m.token, m.request); }
+inline auto Fields(const replica::ForwardWrite& m) {
+  return std::tie(m.token, m.request, m.checked_at);
+}
 inline auto Fields(const replica::AskMemory& m) { return std::tie(m.number); }
 inline auto Fields(const replica::TellMemory& m) {
   return std::tie(m.number, m.seen.incarnation, m.seen.suspect_run_id, m.seen.run_id,
@@ -447,7 +454,7 @@ inline auto Fields(const replica::StatementReply& m) {
 }
 inline auto Fields(const replica::KeptHead& m) { return std::tie(m.note); }
 inline auto Fields(const replica::ForwardRead& m) {
-  return std::tie(m.token, m.key, m.lease, m.author, m.manage, m.promised);
+  return std::tie(m.token, m.key, m.lease, m.author, m.manage, m.promised, m.checked_at);
 }
 inline auto Fields(const replica::ForwardAnswer& m) {
   return std::tuple_cat(std::tie(m.token), Fields(m.answer));
@@ -455,6 +462,7 @@ inline auto Fields(const replica::ForwardAnswer& m) {
 inline auto Fields(const api::Hello& /*m*/) { return std::tuple<>(); }
 inline auto Fields(const api::StatusCall& m) { return std::tie(m.compare); }
 inline auto Fields(const api::ReloadCall& /*m*/) { return std::tuple<>(); }
+inline auto Fields(const api::UsersCall& m) { return std::tie(m.user, m.role); }
 inline auto Fields(const api::Write& m) { return std::tie(m.request); }
 inline auto Fields(const api::Read& m) { return std::tie(m.key); }
 inline auto Fields(const api::StaleRead& m) { return std::tie(m.key); }

@@ -29,7 +29,7 @@ std::string NameFor(const std::optional<std::string>& common_name,
 
 TEST(AuthenticateTest, ALoginTokenNeedsThePassword) {
   const Hash hash = chain::Sha256("secret");
-  for (const std::string name : {"ann.b", "system:n\xc3\xb6de 7"}) {
+  for (const std::string name : {"ann.b", "system:nöde 7"}) {
     const std::string token = keys::MakeLoginToken(name, "secret", hash);
     EXPECT_EQ(token.find("secret"), std::string::npos);
     EXPECT_EQ(token.find_first_of(" \xc3"), std::string::npos);
