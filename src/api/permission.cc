@@ -53,12 +53,11 @@ Status CheckReads(const Caller& caller, const Transaction& transaction, bool inc
               return CheckReads(caller, item, includes_writes);
             } else if constexpr (std::is_same_v<decltype(item), const TxnGet&>) {
               return CheckSpan(caller, item.keys);
-            } else if (!item.previous && !includes_writes) {
-              return Status::Ok();
             } else if constexpr (requires { item.keys; }) {
-              return CheckSpan(caller, item.keys);
+              return item.previous || includes_writes ? CheckSpan(caller, item.keys) : Status::Ok();
             } else {
-              return CheckSpan(caller, {.from = item.key});
+              return item.previous || includes_writes ? CheckSpan(caller, {.from = item.key})
+                                                      : Status::Ok();
             }
           },
           operation);

@@ -115,11 +115,12 @@ Status EtcdSnapshotSource::VisitElement(std::string_view bucket, const bolt::Ele
 }
 
 Status EtcdSnapshotSource::ReadAuthRecord(std::string_view bucket, const bolt::Element& element) {
-  const auto add = [&element](auto& entries, auto record) {
-    if (record.ok()) {
-      entries[element.key] = std::move(record).value();
+  const auto add = [&element](auto& entries, auto record) -> Status {
+    if (!record.ok()) {
+      return record.status();
     }
-    return record.status();
+    entries[element.key] = std::move(record).value();
+    return Status::Ok();
   };
   if (bucket == bolt::kUsersBucket) {
     return add(users_.users.users, bolt::ReadUserRecord(&file_, element.value));

@@ -120,7 +120,7 @@ TEST(ClientAttackTest, TheChainSaysWhoWroteWhat) {
 }
 
 // What a client waits for is what it may read now, not what it once could.
-TEST(ClientAttackTest, AClientWithOtherRightsBeginsAnew) {
+TEST(ClientAttackTest, AWaitingCallIsDeniedWhenItsRightEnds) {
   Stage stage;
   stage.AddClient("reader", "reader");
   const config::NodeAddress& address = *stage.nodes().cluster().Find(1);
@@ -142,10 +142,11 @@ TEST(ClientAttackTest, AClientWithOtherRightsBeginsAnew) {
   std::ofstream(path, std::ios::app) << "prefixes = [\"mine/\"]\n";
   stage.Reload();
   EXPECT_EQ(stage.CodeFor("client", Put(1, 1, "secret", "s")), Code::kOk);
-  for (int turn = 0; turn < 20; ++turn) {
-    EXPECT_FALSE(link.value()->Receive(0).has_value());
-    stage.nodes().RunOnce();
-  }
+  std::optional<api::ClientReply> reply;
+  ASSERT_TRUE(stage.nodes().RunUntil([&] { return reply || (reply = link.value()->Receive(0)); }));
+  const auto* const answer = std::get_if<api::Answer>(&reply->body);
+  ASSERT_NE(answer, nullptr) << "the reply has data";
+  EXPECT_EQ(answer->code, Code::kDenied);
 }
 
 // Attack 21.

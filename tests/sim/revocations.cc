@@ -129,7 +129,7 @@ class RevocationRun {
   }
 
   api::CallBody AnyCall(const Right& right, NodeId node) {
-    const api::RangeCall range{.from = right.name, .to = api::EndOfPrefix(right.name)};
+    api::RangeCall range{.from = right.name, .to = api::EndOfPrefix(right.name)};
     api::RangeCall other = range;
     switch (random_.Below(7)) {
       case 0:

@@ -17,7 +17,7 @@ Status ChangeUsers(Users* users, const std::vector<UserEdit>& edits) {
 }
 
 TEST(UsersTest, RandomChangesApplyWholeOrNotAtAllAndNameWhatTheyTouch) {
-  std::mt19937 random(1);
+  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): a failure must repeat.
   const std::vector<std::string> names = {"a", "b", "root", "user:a", std::string(kAnyCertificate)};
   Users users;
   int applied = 0;

@@ -44,9 +44,7 @@ TEST(FollowingTest, ANodeThatHasMovedIsNamedAndThenFoundByAReload) {
 
   ASSERT_TRUE(nodes[1].Reload().ok());
   EXPECT_TRUE(testing::Until([&] { return moved->Report().replica.quorum && !is_noted(); }, turn));
-  const std::vector<std::string> differences = nodes[1].Report().differences;
-  ASSERT_EQ(differences.size(), 1U);
-  EXPECT_EQ(differences[0].find("member update"), std::string::npos) << "its file may be stale";
+  EXPECT_TRUE(nodes[1].Report().differences.empty()) << "only a node's own entry must be current";
   const std::vector<std::string> own = moved->Report().differences;
   ASSERT_EQ(own.size(), 1U);
   EXPECT_NE(own[0].find("`cairn member update 2`"), std::string::npos) << own[0];

@@ -145,9 +145,8 @@ TEST_F(PeerPlanTest, EachDifferenceIsASentence) {
   file_.nodes.erase(file_.nodes.begin() + 1);
   EXPECT_EQ(Differences(),
             "node 1 runs at new (client_port 5000, peer_port 5100), and the chain knows it at old "
-            "(client_port 5000, peer_port 5100)|node 2 is a member, and was not in the cluster "
-            "file when this node read it|"
-            "node 3 was removed at slot 9, and was in the cluster file when this node read it|");
+            "(client_port 5000, peer_port 5100)|the cluster file names no majority of the voters, "
+            "so this node may not find them after a disk loss|");
   table_.changed_slot = 0;
   EXPECT_EQ(Differences(), "") << "the chain has no table";
 }

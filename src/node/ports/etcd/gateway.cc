@@ -113,12 +113,15 @@ void ServeJson(PortState* port, const ExchangePtr& exchange) {
   const net::http::Request& request = exchange->request();
   const std::string& path = request.path;
   const std::string api_path = StripApiVersion(path);
-  if (path.starts_with("/v2/") || request.Header("sec-websocket-key")) {
-    return exchange->Send(ErrorReply(
-        EtcdError(GrpcCode::kUnimplemented,
-                  path.starts_with("/v2/")
-                      ? "API v2 is not served by cairn: use API v3"
-                      : "WebSockets are not served by cairn: watch with POST /v3/watch")));
+  if (path.starts_with("/v2/")) {
+    // etcd without API v2 answers 404 too.
+    return exchange->Send(
+        ErrorReply(EtcdError(GrpcCode::kNotFound, "API v2 is not served by cairn: use API v3")));
+  }
+  if (request.Header("sec-websocket-key")) {
+    return exchange->Send(
+        ErrorReply(EtcdError(GrpcCode::kUnimplemented,
+                             "WebSockets are not served by cairn: watch with POST /v3/watch")));
   }
   const Method* const method = FindMethodByPath(api_path);
   const bool is_public = method != nullptr

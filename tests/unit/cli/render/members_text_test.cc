@@ -20,8 +20,9 @@ TEST(MembersTextTest, ARecordOfTheTableNamesEachNode) {
   const text::Json value = json::RequestJson(record, "")["value"];
   EXPECT_EQ(value["previous"], 7);
   EXPECT_EQ(text::Dump(value["members"][1]),
-            R"({"id":4,"role":"joining","admitted":9,"incarnation":null,"host":"db4",)"
-            R"("client_port":5001,"peer_port":5101,"http_port":null,"etcd_port":null,"key":null})");
+            R"({"id":4,"name":"node4","role":"joining","admitted":9,"incarnation":null,)"
+            R"("host":"db4","client_port":5001,"peer_port":5101,"http_port":null,)"
+            R"("etcd_port":null,"key":null})");
 }
 
 TEST(MembersTextTest, NodesThatReportNoTableAreAllVoters) {
