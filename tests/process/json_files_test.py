@@ -50,8 +50,8 @@ bench --seconds 1 --clients 1 --record >
 crashtest --junit > --point 1:before -- {program} put k v
 """
 # `cairn dev` starts a cluster of its own, and has its own tests. The file of `cairn trace`
-# excludes --json.
-EXEMPT = {("dev",), ("trace",)}
+# excludes --json. Users need a cluster with keys: user_certificates_test.py tries their files.
+EXEMPT = {("dev",), ("trace",), ("user", "add"), ("user", "renew")}
 
 
 def take_files():

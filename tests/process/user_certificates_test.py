@@ -35,6 +35,22 @@ class UserCertificates(UserTest):
     def assert_puts(self, key="a/1", **expected):
         self.assertEqual({file: self.puts(key, certificate=file) for file in expected}, expected)
 
+    def test_a_wrong_file_gets_an_answer_in_json_and_changes_no_user(self):
+        self.must("user", "add", "ann")
+        users = self.users()
+        (self.folder / "directory").mkdir()
+        (self.folder / "empty").write_bytes(b"")
+        (self.folder / "binary").write_bytes(bytes(range(255, -1, -1)))
+        for command in (("add", "bob"), ("renew", "ann")):
+            for option in ("--out", "--certificate"):
+                for path in (b"no/such \xff file", "directory", "empty", "binary", "ann.key"):
+                    with self.subTest(command=command, option=option, path=path):
+                        done = self.cairn("user", *command, option, path, "--json")
+                        self.assertIn(done.code, range(1, 20), done)
+                        self.assertFalse(done.json["ok"], done)
+                        self.assertTrue(done.json["message"], done)
+        self.assertEqual(self.users(), users)
+
     def test_any_name_works_and_only_with_the_pinned_key(self):
         for subject, name in (("/CN=system:node:worker7", "system:node:worker7"),
                               ('/CN=Zoë "Z" O\'Neil', 'Zoë "Z" O\'Neil'),
