@@ -39,7 +39,9 @@ TRACED = [
     (rf"learns from node (?P<peer>\d) of the decision for {SLOTS}",
      r"{slots} (is|are) decided \(from node {peer}\)"),
     (rf"learns of the decision for {SLOTS}", "{slots} (is|are) decided$"),
-    (r"(?P<slots>lots? \d+(?: to \d+)?).* survived", r"{slots} (is|are) decided \(accepted by"),
+    # One decision may also cover the new leader's next blocks.
+    (r"lots? (?P<first>\d+)(?: to \d+)?.* survived",
+     r"lots? {first}( to \d+)? (is|are) decided \(accepted by"),
     (r"(replaces|drops) its block in slot", "synced in"),
 ]
 # A node always logs these lines.

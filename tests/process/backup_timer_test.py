@@ -115,11 +115,8 @@ class BackupTimer(ProcessTest):
         cluster = self.cluster
         self.assertEqual(cluster.cairn("keys", "init").code, 0)
         cluster.form()
-        # Some editors leave out the last newline.
-        cluster.config.write_text(cluster.config.read_text("utf-8").rstrip(), "utf-8")
-        self.follow("Scheduled backups", "keys new")
+        self.follow("Scheduled backups", "user add")
         self.follow("Scheduled backups", "/etc/cairn/keys")
-        self.assertEqual(cluster.cairn("keys", "reload").code, 0)
 
         cron = self.moved(re.search(r"(?s)```\n(PATH=.*?)```", page("operate/backup.md"))[1])
         *variables, job = cron.splitlines()

@@ -25,6 +25,8 @@ NOT_SWEPT = {("dev",), ("init",), ("server",), ("crashtest",), ("keys", "init")}
 OPTION_SAMPLES = {"--after": "monday.head", "--head": "tuesday.head", "--value": "value",
                   "--config": "cluster.toml"}
 OUTPUT_OPTIONS = {"--out", "--receipt", "--proof", "--html", "--junit", "--record"}
+# These need a cluster with keys. user_certificates_test.py gives wrong files to --certificate.
+CREDENTIAL_OPTIONS = {"--key", "--certificate"}
 
 
 class _WithBackups(SharedClusterTest):
@@ -132,7 +134,7 @@ class WholeFiles(_WithBackups):
                 takes_file = re.search(r"(?m)^Usage: .*\b(FILE|PATH)\b", text)
                 self.assertTrue(done or not takes_file, "no example reads a sample")
             for option, value in commands.options(text):
-                if value != "FILE" or option in OUTPUT_OPTIONS or option == "--key":
+                if value != "FILE" or option in OUTPUT_OPTIONS | CREDENTIAL_OPTIONS:
                     continue
                 self.assertIn(option, OPTION_SAMPLES, "add a sample for this option")
                 if done and option not in done[0]:
