@@ -43,9 +43,10 @@ class UserCertificates(UserTest):
         self.make("ann", "/CN=ann")
         (self.folder / "cut").write_bytes((self.folder / "ann.pem").read_bytes()[:-32])
         (self.folder / "binary").write_bytes(bytes(range(255, -1, -1)))
+        paths = (b"no/such \xff file", "directory", "empty", "cut", "binary", "ann.key")
         for command in (("add", "bob"), ("renew", "ann")):
             for option in ("--out", "--certificate"):
-                for path in (b"no/such \xff file", "directory", "empty", "cut", "binary", "ann.key"):
+                for path in paths:
                     with self.subTest(command=command, option=option, path=path):
                         done = self.cairn("user", *command, option, path, "--json")
                         self.assertIn(done.code, range(1, 20), done)
