@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -32,8 +33,8 @@ struct FileClient {
   Hash token_hash = {};  ///< SHA-256 of its HTTP token; zero if it has no token.
   std::vector<std::string> read_prefixes = {};    ///< Further keys that it may only read.
   std::vector<std::string> append_prefixes = {};  ///< Further keys that it may read and create.
-  /// SHA-256 of each accepted public key. If empty, any certificate with its name is accepted.
-  std::vector<Hash> certificates = {};
+  /// SHA-256 of each accepted public key. If unset, any certificate with its name is accepted.
+  std::optional<std::vector<Hash>> certificates = {};
 
   [[nodiscard]] std::vector<Grant> grants() const;
   friend bool operator==(const FileClient&, const FileClient&) = default;

@@ -92,12 +92,12 @@ Result<Hash> ReadToken(const toml::table& table, const TableReader& reader) {
                     "token, and prints this line");
 }
 
-Result<std::vector<Hash>> ReadPins(const toml::table& table, const TableReader& reader) {
-  std::vector<Hash> pins;
+Status ReadPins(const toml::table& table, const TableReader& reader, api::FileClient* client) {
   const toml::node* node = table.get("certificate_sha256");
   if (node == nullptr) {
-    return pins;
+    return Status::Ok();
   }
+  std::vector<Hash>& pins = client->certificates.emplace();
   const toml::array* list = node->as_array();
   for (std::size_t i = 0; list != nullptr && i < std::min(list->size(), api::kMaxGrants); ++i) {
     if (const std::optional<Hash> pin =
@@ -105,12 +105,11 @@ Result<std::vector<Hash>> ReadPins(const toml::table& table, const TableReader& 
       pins.push_back(*pin);
     }
   }
-  // Reject an empty list: it would accept every certificate, which is never what its author intends.
-  return !pins.empty() && pins.size() == list->size()
-             ? Result<std::vector<Hash>>(pins)
+  return list != nullptr && pins.size() == list->size()
+             ? Status::Ok()
              : reader.ErrorAt(
                    *node,
-                   "certificate_sha256 must be a list of 1 to 64 hashes of public keys, "
+                   "certificate_sha256 must be a list of up to 64 hashes of public keys, "
                    "each with 64 hexadecimal digits; write certificate_sha256 = [\"…\"]");
 }
 
@@ -149,9 +148,7 @@ Result<Client> ReadClient(const toml::table& table, const TableReader& reader, b
     CAIRN_RETURN_IF_ERROR(prefixes.status());
     caller.*list = std::move(prefixes).value();
   }
-  const Result<std::vector<Hash>> pins = ReadPins(table, reader);
-  CAIRN_RETURN_IF_ERROR(pins.status());
-  caller.certificates = pins.value();
+  CAIRN_RETURN_IF_ERROR(ReadPins(table, reader, &caller));
   return Client{effective_key, std::move(caller)};
 }
 

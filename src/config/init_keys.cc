@@ -13,6 +13,7 @@
 #include "base/text/lines.h"
 #include "config/cluster.h"
 #include "config/file_edit.h"
+#include "config/members_file.h"
 
 namespace cairn::config {
 namespace {
@@ -115,7 +116,7 @@ Result<CreatedKeyFiles> InitKeys(const std::string& cluster_file) {
     status = ReplaceClusterFile(
         cluster->path,
         with_keys + "\n# Who may connect, besides the nodes.\n" +
-            FormatClientTable("admin", files.back().second.link.public_key, "admin"),
+            FormatClientTable("admin", files.back().second.link.public_key, "admin") + PinsLine({}),
         created.old_file);
   } else {
     --saved;  // The last file was not written.

@@ -235,26 +235,26 @@ class CertificateIssuer {
     const Result<std::string> pem =
         is_new ? created_.back().second : ReadTextFile(planned.certificate);
     CAIRN_RETURN_IF_ERROR(pem.status());
-    std::vector<std::string> pins = {keys::IdentityOf(pem.value()).value().key_hash.Hex()};
+    const Result<std::vector<keys::CertificateIdentity>> issued = keys::ReadIdentities(pem.value());
+    CAIRN_RETURN_IF_ERROR(issued.status());
+    std::vector<Hash> pins = {issued->front().key_hash};
     const auto client = std::ranges::find(cluster_.clients, name,
                                           [](const Client& each) { return each.caller.name; });
     if (client == cluster_.clients.end()) {
       editor_.Append("\n[[client]]\n" + TomlLine("name", name) +
                      TomlLine("role", options_.role.empty() ? "writer" : options_.role) +
-                     PrefixLines(options_.access) + "certificate_sha256 = " + TomlList(pins) +
-                     "\n");
+                     PrefixLines(options_.access) + PinsLine(pins));
       return Status::Ok();
     }
     // While the authority is being replaced, clients still use the certificates of the old one.
-    const bool keeps_old = result_.is_new_authority && (cluster_.nodes.front().tls.enabled() ||
-                                                        !client->caller.certificates.empty());
-    if (!is_new || (keeps_old && client->caller.certificates.empty())) {
+    const std::optional<std::vector<Hash>>& old = client->caller.certificates;
+    if (!is_new || (result_.is_new_authority && cluster_.nodes.front().tls.enabled() && !old)) {
       return Status::Ok();
     }
-    for (const Hash& pin : keeps_old ? client->caller.certificates : std::vector<Hash>()) {
-      pins.push_back(pin.Hex());
+    if (result_.is_new_authority && old) {
+      pins.insert(pins.end(), old->begin(), old->end());
     }
-    return editor_.SetListInClient(name, "certificate_sha256", pins);
+    return editor_.SetListInClient(name, "certificate_sha256", PinsToHex(pins));
   }
 
   Status Write() {

@@ -71,14 +71,11 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
 
 std::string ClientSection(const Client& client) {
   const api::FileClient& caller = client.caller;
-  std::vector<std::string> pins(caller.certificates.size());
-  std::ranges::transform(caller.certificates, pins.begin(),
-                         [](const Hash& pin) { return pin.Hex(); });
   return "\n[[client]]\n" + TomlLine("name", caller.name) +
          (client.key == PlaceholderKey(caller.name) ? "" : TomlLine("key", client.key.ToBase64())) +
          TomlLine("role", api::NameOf(caller.role)) + PrefixLines(caller) +
          (caller.token_hash.IsZero() ? "" : TomlLine("token_sha256", caller.token_hash.Hex())) +
-         ListLine("certificate_sha256", pins);
+         (caller.certificates ? PinsLine(*caller.certificates) : "");
 }
 
 }  // namespace
@@ -109,6 +106,16 @@ std::string TomlList(const std::vector<std::string>& texts) {
 
 std::string TomlLine(const std::string& name, std::string_view text) {
   return name + " = " + TomlString(text) + "\n";
+}
+
+std::vector<std::string> PinsToHex(const std::vector<Hash>& pins) {
+  std::vector<std::string> texts(pins.size());
+  std::ranges::transform(pins, texts.begin(), [](const Hash& pin) { return pin.Hex(); });
+  return texts;
+}
+
+std::string PinsLine(const std::vector<Hash>& pins) {
+  return "certificate_sha256 = " + TomlList(PinsToHex(pins)) + "\n";
 }
 
 std::string PrefixLines(api::FileClient caller) {

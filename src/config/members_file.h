@@ -39,6 +39,9 @@ namespace cairn::config {
 [[nodiscard]] std::string TomlList(const std::vector<std::string>& texts);
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TomlLine(const std::string& name, std::string_view text);
+[[nodiscard]] std::vector<std::string> PinsToHex(const std::vector<Hash>& pins);
+/// Returns the TOML line that sets `certificate_sha256`.
+[[nodiscard]] std::string PinsLine(const std::vector<Hash>& pins);
 /// Returns a TOML line for each prefix list. Prefixes are sorted, so equal rights give equal text.
 [[nodiscard]] std::string PrefixLines(api::FileClient caller);
 /// Returns kUsage if `role` or `prefix_lines` is not empty and differs from what the client has.

@@ -158,17 +158,20 @@ std::vector<std::string> Settings::FindStillCertified(const config::Cluster& clu
   const access::CallerTable next(MakeFileAccess(cluster, replica_->members()),
                                  replica_->callers()->users(), access::Startup::kDone, 0);
   std::vector<std::string> names;
-  for (const config::Client& client : cluster_.clients) {
-    const api::CallerPtr successor = next.ForCertificate(client.caller.name, {});
+  for (const std::string& name : earlier_clients_) {
+    const api::CallerPtr successor = next.ForCertificate(name, {});
     if (successor != nullptr && successor->users_revision != 0 &&
-        next.users().FindUser(client.caller.name) == nullptr) {
-      names.push_back(client.caller.name);
+        next.users().FindUser(name) == nullptr) {
+      names.push_back(name);
     }
   }
   return names;
 }
 
 Result<api::FaultDone> Settings::Reload() {
+  for (const config::Client& client : cluster_.clients) {
+    earlier_clients_.insert(client.caller.name);
+  }
   const Result<config::Cluster> cluster = config::LoadCluster(cluster_.path);
   const std::vector<std::string> still_certified =
       cluster.ok() ? FindStillCertified(cluster.value()) : std::vector<std::string>();

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "config/cluster.h"
@@ -47,7 +48,8 @@ class Settings {
   [[nodiscard]] Status CheckClusterKey(const config::Cluster& cluster) const;
   /// Returns kUsage if the file would newly give a client a user's name, key or token.
   [[nodiscard]] Status CheckNoNewClash(const config::Cluster& cluster) const;
-  /// Returns the clients that the file removes, and whose certificates would still be accepted.
+  /// Returns the clients that this or an earlier reload removes, and whose certificates would still
+  /// be accepted.
   [[nodiscard]] std::vector<std::string> FindStillCertified(const config::Cluster& cluster) const;
   [[nodiscard]] bool HasWrongKey(const config::Cluster& cluster) const;
   [[nodiscard]] bool LacksClusterKey() const {
@@ -66,6 +68,7 @@ class Settings {
   CertificateMonitor* certificates_;
   std::uint64_t contacts_version_ = 0;           // The Contacts::generation that was last applied.
   std::map<keys::PublicKey, NodeId> node_keys_;  // As last passed to the ports.
+  std::set<std::string> earlier_clients_;        // The names in all files before the last reload.
   bool has_moved_ = false;
 };
 

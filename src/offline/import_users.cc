@@ -74,7 +74,7 @@ Status CheckNoRightsGained(const api::Users& source,
   };
   for (const api::FileClient& client : file_clients) {
     const api::User* const user = source.FindUser(client.name);
-    if (user == nullptr || !client.certificates.empty()) {
+    if (user == nullptr || client.certificates) {
       continue;
     }
     const api::Rights before = api::RightsOf(*user, source);

@@ -42,7 +42,7 @@ class Certificates(ProcessTest):
                   'name = "billing"\nprefixes = ["billing/"]\n'
                   f'token_sha256 = "{made["token_sha256"]}"\n')
         # Without its pin, "kube" also accepts the certificates that these tests make.
-        self.edit(re.search("certificate_sha256 = .*", self.cluster.config.read_text())[0], "")
+        self.edit(re.search(r'certificate_sha256 = \[".*', self.cluster.config.read_text())[0], "")
         self.authority = (self.certs / "ca.pem").read_text()
         self.cluster.form()
         self.http, self.etcd = self.cluster.http_port(1), self.cluster.etcd_port(1)

@@ -54,6 +54,38 @@ class UserCertificates(UserTest):
                         self.assertTrue(done.json["message"], done)
         self.assertEqual(self.users(), users)
 
+    def test_a_file_of_certificates_is_used_whole_or_refused(self):
+        pins = [self.make(file, "/CN=ann") for file in ("old", "new")]
+        self.make("bob", "/CN=bob")
+        old, new, bob, team, key = ((self.folder / f"{file}.pem").read_text()
+                                    for file in ("old", "new", "bob", "team", "old-key"))
+        self.must("user", "add", "ann")
+        for text, expected in ((old + team, pins[:1]), (old + new, pins), (key + old, pins[:1]),
+                               (old + team + new + team, pins), (f"name=ann\n{new}end", pins[1:]),
+                               (old + bob, None), (team + old, None), (old + new[:-40], None)):
+            with self.subTest(text):
+                before = self.users()["ann"]["certificates"]
+                (self.folder / "all.pem").write_text(text)
+                self.must("user", "renew", "ann", "--certificate", "all.pem",
+                          code=0 if expected else 2)
+                self.assertEqual(self.users()["ann"]["certificates"], expected or before)
+
+    def test_the_generated_admin_accepts_only_the_certificate_that_cairn_issues_for_it(self):
+        self.make("stranger", "/CN=admin")
+        self.assert_puts(stranger=UNKNOWN_CERTIFICATE)
+        self.must("user", "add", ANY, "--prefix", "a/")
+        self.assert_puts(stranger=UNKNOWN_CERTIFICATE)
+        self.assertIn("certificate_sha256 = []", self.must("member", "list", "--toml").text)
+        for options in (["--keys"], ["--hosts", "db1,db2,db3"]):
+            folder = self.folder / options[0].strip("-")
+            self.must("init", folder, *options)
+            self.assertIn("certificate_sha256 = []", (folder / "cluster.toml").read_text())
+        self.must("keys", "certs", "admin")
+        self.must("keys", "reload")
+        shutil.copy(self.folder / "certs/admin.pem", self.folder / "own.pem")
+        shutil.copy(self.folder / "certs/admin.key", self.folder / "own-key.pem")
+        self.assert_puts(stranger=UNKNOWN_CERTIFICATE, own=ACCEPTED)
+
     def test_any_name_works_and_only_with_the_pinned_key(self):
         for subject, name in (("/CN=system:node:worker7", "system:node:worker7"),
                               ('/CN=Zoë "Z" O\'Neil', 'Zoë "Z" O\'Neil'),
@@ -125,9 +157,10 @@ class UserCertificates(UserTest):
         self.assert_puts("b/1", free=FORBIDDEN)
 
         self.cluster.config.write_text(first, "utf-8")
-        reloaded = self.cairn("keys", "reload")
-        self.assertNotEqual(reloaded.code, 0)
-        self.assertRegex(reloaded.err, 'cairn user remove "?filed')
+        for _ in ("the first reload", "a repeated reload"):
+            reloaded = self.cairn("keys", "reload")
+            self.assertNotEqual(reloaded.code, 0)
+            self.assertRegex(reloaded.err, 'cairn user remove "?filed')
         watch = self.etcd_watch("a/1", certificate="other")
         for name in ("filed", "user", "other"):
             removed = self.must("user", "remove", name).err
@@ -136,6 +169,7 @@ class UserCertificates(UserTest):
         self.assert_puts(free=ACCEPTED, **dict.fromkeys(("filed", "user", "twin", "other"),
                                                         UNKNOWN_CERTIFICATE))
         self.assert_ends_without_events(watch)
+        self.must("keys", "reload")
         self.must("user", "add", "user", "--certificate", "twin.pem", "--prefix", "a/")
         self.assert_puts(twin=ACCEPTED, user=UNKNOWN_CERTIFICATE)
         self.must("user", "remove", ANY)

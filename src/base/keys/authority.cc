@@ -201,10 +201,23 @@ CertificateIdentity IdentityOf(const X509* certificate) {
   return identity;
 }
 
-std::optional<CertificateIdentity> IdentityOf(const std::string& pem) {
-  const Owned<X509> certificate = ParseCertificate(pem);
+Result<std::vector<CertificateIdentity>> ReadIdentities(const std::string& pem) {
+  const Owned<BIO> input = NewMemoryBio(pem);
+  std::vector<CertificateIdentity> identities;
+  Owned<X509> previous(nullptr, ::X509_free);
+  while (X509* const next = ::PEM_read_bio_X509(input.get(), nullptr, NoPassphrase, nullptr)) {
+    if (previous == nullptr || ::X509_check_issued(next, previous.get()) != X509_V_OK) {
+      identities.push_back(IdentityOf(next));
+    }
+    previous.reset(next);
+  }
+  const bool is_whole = ERR_GET_REASON(::ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ::ERR_clear_error();
-  return certificate ? std::optional(IdentityOf(certificate.get())) : std::nullopt;
+  if (!is_whole || identities.empty()) {
+    return Status::Usage(is_whole ? "it has no certificate in PEM format"
+                                  : "a certificate in it is damaged or cut short");
+  }
+  return identities;
 }
 
 CertifiedKey Authority::Create(const std::string& name, Validity validity) {

@@ -44,8 +44,9 @@ struct CertificateIdentity {
   Hash key_hash;                           ///< SHA-256 of the DER SubjectPublicKeyInfo.
 };
 [[nodiscard]] CertificateIdentity IdentityOf(const x509_st* certificate);
-/// Reads the first certificate in the PEM text; nullopt if there is none.
-[[nodiscard]] std::optional<CertificateIdentity> IdentityOf(const std::string& pem);
+/// Reads the certificates in the PEM text, without those that have issued their predecessor.
+/// Returns kUsage if there is none, or if one is damaged.
+[[nodiscard]] Result<std::vector<CertificateIdentity>> ReadIdentities(const std::string& pem);
 
 class Authority {
  public:

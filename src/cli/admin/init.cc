@@ -115,6 +115,8 @@ InitPlan PlanInit(const InitArgs& args) {
   admin.key = key.link.public_key;
   admin.caller.name = key.name;
   admin.caller.role = api::Role::kAdmin;
+  // The operator has not chosen this name, and a team's authority may have issued it to anybody.
+  admin.caller.certificates.emplace();
   cluster.clients.push_back(std::move(admin));
   plan.key_files.emplace(plan.KeyPath("client"), key);
   return plan;

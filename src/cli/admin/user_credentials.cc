@@ -71,18 +71,18 @@ Status CreateUserKey(const std::string& user, const CredentialArgs& args, NewCre
 
 Status PinCertificate(const std::string& user, const std::string& source,
                       const Result<std::string>& pem, api::Credentials* stored) {
-  const auto identity = pem.ok() ? keys::IdentityOf(pem.value()) : std::nullopt;
-  if (!identity) {
-    return Status::Usage(
-        source + ": " +
-        (pem.ok() ? "it has no certificate in PEM format" : pem.status().message()));
+  const auto identities = pem.ok() ? keys::ReadIdentities(pem.value()) : pem.status();
+  if (!identities.ok()) {
+    return Status::Usage(source + ": " + identities.status().message());
   }
-  const std::string name = api::CertificateName(identity->common_name, identity->key_hash);
-  stored->certificates.push_back(identity->key_hash);
-  return name == user
-             ? Status::Ok()
-             : Status::Usage(source + " is the certificate of " + text::Quote(name, name.size()) +
-                             "; give the user that name, or name another certificate");
+  for (const auto& [common_name, key_hash] : identities.value()) {
+    if (const std::string name = api::CertificateName(common_name, key_hash); name != user) {
+      return Status::Usage(source + " has the certificate of " + text::Quote(name, name.size()) +
+                           "; give the user that name, or name another certificate");
+    }
+    stored->certificates.push_back(key_hash);
+  }
+  return Status::Ok();
 }
 
 Status CreateUserCertificate(const config::Cluster& cluster, const std::string& user,

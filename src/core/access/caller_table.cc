@@ -21,8 +21,8 @@ api::CallerPtr WithCredential(api::Caller caller, CredentialKind kind, const Has
 api::Credentials CredentialsOf(const LinkKey& key, const api::FileClient& client) {
   return {.key = key == chain::PlaceholderKey(client.name) ? LinkKey{} : key,
           .token_hash = client.token_hash,
-          .certificates = client.certificates,
-          .accepts_any_certificate = client.certificates.empty() && !IsNodeName(client.name)};
+          .certificates = client.certificates.value_or(std::vector<Hash>()),
+          .accepts_any_certificate = !client.certificates && !IsNodeName(client.name)};
 }
 
 /// Replaces each secret with a mark that it exists.

@@ -139,7 +139,9 @@ TEST_F(ImportSnapshotTest, KeepsUsersAndNamesEachOmission) {
   users_.users.users.at("ops").roles.erase("root");
   EXPECT_FALSE(CheckNoRightsGained(users_.users, {{"ops", api::Role::kReader}}).ok());
   EXPECT_TRUE(CheckNoRightsGained(users_.users, {{"ops", api::Role::kReader, {"a"}}}).ok());
-  EXPECT_TRUE(CheckNoRightsGained(users_.users, {{.name = "ops", .certificates = {{}}}}).ok());
+  EXPECT_TRUE(
+      CheckNoRightsGained(users_.users, {{.name = "ops", .certificates = std::vector<Hash>()}})
+          .ok());
   EXPECT_TRUE(ConvertUsers(users_.users, {}, "why").users == api::Users{});
 }
 
