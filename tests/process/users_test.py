@@ -2,6 +2,7 @@
 
 import base64
 import hashlib
+import itertools
 import json
 import shutil
 import signal
@@ -11,7 +12,7 @@ from harness.samples import SAMPLES, unpack
 from harness.users import (ACCEPTED, DENIED, FORBIDDEN, UNKNOWN_CERTIFICATE, UNKNOWN_TOKEN,
                            UserTest)
 
-USAGE, NOT_FOUND, UNAVAILABLE, INTEGRITY = 2, 3, 4, 6
+USAGE, NOT_FOUND, UNAVAILABLE, INTEGRITY, PARTLY_DONE = 2, 3, 4, 6, 8
 PASSWORD = "correct horse é"
 
 
@@ -119,6 +120,28 @@ class UserCommands(UserTest):
         self.must("user", "list", "user2", "--key", "user0.key", code=DENIED)
         self.must("user", "revoke", "user0", "--role", "writer")
         self.must("get", "other", "--key", "user0.key", code=DENIED)
+
+    def test_a_revocation_succeeds_only_if_no_part_of_the_right_remains(self):
+        cluster = self.form(1, tls=False)
+        cluster.put("a/old", "1")
+        rights = ("--prefix a/", "--read-prefix a/", "--append-prefix a/", "--read-prefix a/o",
+                  "--role reader", "--role writer")
+        pairs = list(itertools.combinations_with_replacement(rights, 2))
+        codes = set()
+        for number, (held, revoked) in enumerate(itertools.product(pairs, rights[:3])):
+            with self.subTest(held=held, revoked=revoked):
+                name = f"user{number}"
+                self.must("user", "add", name, *held[0].split())
+                self.must("user", "grant", name, *held[1].split())
+                before = self.users()[name]
+                code = self.cairn("user", "revoke", name, *revoked.split()).code
+                codes.add(code)
+                if code == NOT_FOUND:
+                    self.assertEqual(self.users()[name], before)
+                else:
+                    self.must("get", "a/old", "--key", f"{name}.key", code=0 if code else DENIED)
+                    self.must("put", "a/new", "1", "--key", f"{name}.key", code=DENIED)
+        self.assertEqual(codes, {0, NOT_FOUND, PARTLY_DONE})
 
     def test_a_refused_change_leaves_the_users_and_the_files_as_they_were(self):
         self.form(1)

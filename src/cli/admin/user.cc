@@ -101,23 +101,40 @@ void PlanGrants(const std::string& name, const NamedRights& rights, const api::U
   }
 }
 
-/// Returns kConditionFailed if one of the user's roles gives the right, even on a part of its keys.
-Status CheckRevoked(const std::string& name, const api::Grant& revoked, const api::Users& users) {
-  const api::KeyRange range = revoked.range();
+/// Returns the first of the user's roles that gives the right, even on a part of its keys, or "".
+std::string FindRoleThatGives(const std::string& name, const api::Grant& wanted,
+                              const api::Users& users) {
+  const api::KeyRange range = wanted.range();
   for (const std::string& role : users.FindUser(name)->roles) {
-    const bool gives = std::ranges::any_of(api::GrantsOf(role, users), [&](const api::Grant& held) {
-      const api::KeyRange other = held.range();
-      return GivesAccess(held, revoked) && (other.to.empty() || range.from < other.to) &&
-             (range.to.empty() || other.from < range.to);
-    });
-    if (gives) {
-      return {Code::kConditionFailed,
-              "the role " + text::Quote(role, role.size()) + " would still let this user " +
-                  api::DescribeGrant(revoked) +
-                  ", or a part of it; revoke that too (see `cairn user list NAME`)"};
+    if (std::ranges::any_of(api::GrantsOf(role, users), [&](const api::Grant& held) {
+          const api::KeyRange other = held.range();
+          return GivesAccess(held, wanted) && (other.to.empty() || range.from < other.to) &&
+                 (range.to.empty() || other.from < range.to);
+        })) {
+      return role;
     }
   }
-  return Status::Ok();
+  return "";
+}
+
+std::string RemainingRightText(const std::string& role, const std::string& verb,
+                               const api::Grant& grant) {
+  return "the role " + text::Quote(role, role.size()) + " " + verb + " this user " +
+         api::DescribeGrant(grant) +
+         ", or a part of it; revoke that too (see `cairn user list NAME`)";
+}
+
+/// Returns a sentence if the user can still read keys of the revoked grants, or else "". That does
+/// not prevent the revocation, or an admin could not turn a writer into a reader.
+std::string DescribeRemainingReads(const std::string& name, const NamedRights& revoked,
+                                   const api::Users& after) {
+  for (api::Grant grant : revoked.grants) {
+    grant.access = api::Grant::Access::kRead;
+    if (const std::string role = FindRoleThatGives(name, grant, after); !role.empty()) {
+      return RemainingRightText(role, "still lets", grant);
+    }
+  }
+  return "";
 }
 
 Result<UserEdits> PlanRevoke(const std::string& name, const NamedRights& rights, api::Users users) {
@@ -137,16 +154,20 @@ Result<UserEdits> PlanRevoke(const std::string& name, const NamedRights& rights,
   }
   CAIRN_RETURN_IF_ERROR(api::ApplyUserEdits(edits, &users).status());
   for (const api::Grant& grant : rights.grants) {
-    CAIRN_RETURN_IF_ERROR(CheckRevoked(name, grant, users));
+    if (const std::string role = FindRoleThatGives(name, grant, users); !role.empty()) {
+      return Status(Code::kConditionFailed, RemainingRightText(role, "would still let", grant));
+    }
   }
   return missing.empty() ? Result<UserEdits>(edits)
                          : Status::NotFound("this user has no grant to " + missing +
                                             "; `cairn user list NAME` shows its rights");
 }
 
-/// Sends the edits. `created` holds their new secrets, and `done` reports a success.
+/// Sends the edits. `created` holds their new secrets. After a success, `done` reports it, and
+/// `undone` is as in CommandOutcome.
 int ChangeUser(const Invocation& command, const std::string& op, const Result<UserEdits>& edits,
-               const NewCredentials& created, const std::string& done) {
+               const NewCredentials& created, const std::string& done,
+               const std::string& undone = "") {
   const std::string value = edits.ok() ? api::EncodeUserEdits(edits.value()) : "";
   const Status valid = edits.ok() ? api::DecodeUserEdits(value).status() : edits.status();
   CommandOutcome outcome{.result = valid.ok() ? command.client->Do({Op::kAuth, {}, value})
@@ -156,6 +177,7 @@ int ChangeUser(const Invocation& command, const std::string& op, const Result<Us
     return ReportAdminOutcome(command, op, outcome);
   }
   std::string message = outcome.result.ok() ? done : "";
+  outcome.undone = outcome.result.ok() ? undone : "";
   if (!outcome.result.ok()) {
     outcome.result.message =
         "no majority has confirmed the change, which may still be applied; keep any new "
@@ -255,10 +277,12 @@ int ChangeRights(const Invocation& command, const UserArgs& args, bool grants) {
       grants ? added : PlanRevoke(args.name, rights.value(), users.value());
   api::Users after = users.value();
   const bool is_known = edits.ok() && api::ApplyUserEdits(edits.value(), &after).ok();
-  return ChangeUser(command, op, edits, {},
-                    (grants ? "Granted to the " : "Revoked from the ") + UserText(args) + ": " +
-                        RightsText(rights->grants, rights->roles) + ".\n" +
-                        (is_known ? "Its rights are now:\n" + RoleLines(args.name, after) : ""));
+  return ChangeUser(
+      command, op, edits, {},
+      (grants ? "Granted to the " : "Revoked from the ") + UserText(args) + ": " +
+          RightsText(rights->grants, rights->roles) + ".\n" +
+          (is_known ? "Its rights are now:\n" + RoleLines(args.name, after) : ""),
+      is_known && !grants ? DescribeRemainingReads(args.name, rights.value(), after) : "");
 }
 
 int RunUserList(const Invocation& command, const UserArgs& args) {
