@@ -194,6 +194,25 @@ class EtcdAuth(WithUsers, ProcessTest):
             self.assertEqual(web.call("kv/range", KEY)["count"], "1")
             self.assertEqual(outcome(web.call("kv/put", {"key": b64("other")})), DENIED)
 
+    def test_only_the_token_that_saves_a_snapshot_becomes_a_password(self):
+        self.prepare(1).form()
+        tokens = {name: self.ok("user", "add", name, "--role", "admin", "--with", "token",
+                                "--json").json["token"] for name in ("direct", "login")}
+        savers = {"direct": tokens["direct"], "login": self.login("login", tokens["login"])}
+        files = {name: file_of(self.stream(self.port(token), "maintenance/snapshot", {}))
+                 for name, token in savers.items()}
+        for saver, content in files.items():
+            cluster = self.prepare(1, name=saver)
+            (cluster.directory / "snapshot").write_bytes(content)
+            self.ok("import", cluster.directory / "snapshot", "--out", cluster.directory / "out")
+            cluster.take_directories(cluster.directory / "out")
+            cluster.start()
+            cluster.leader()
+            wait_until("the saver logs in",
+                       lambda name=saver: "token" in self.try_login(name, tokens[name]))
+            for other in tokens.keys() - {saver}:
+                self.assertEqual(outcome(self.try_login(other, tokens[other])), BAD_LOGIN)
+
     def test_a_cluster_without_keys_refuses_users_and_names_the_apis_that_it_lacks(self):
         self.cluster = self.make_cluster(1, etcd=True).form()
         for path, request in (("user/add", {"name": "web", "password": "secret"}),

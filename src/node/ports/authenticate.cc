@@ -20,14 +20,18 @@ Status CheckHasCertificate(const access::CallerTable& callers, bool has_certific
                    "this cluster requires a client certificate, also with a password or token");
 }
 
+std::string SecretOfToken(const access::CallerTable& callers, const std::string& token) {
+  return keys::DecryptLoginToken(token,
+                                 std::bind_front(&access::CallerTable::TokenHashOf, &callers))
+      .value_or(token);
+}
+
 Result<api::CallerPtr> CallerForToken(const access::CallerTable& callers,
                                       const std::string& token) {
   if (api::CallerPtr caller = callers.ForTokenHash(chain::Sha256(token))) {
     return caller;
   }
-  const std::optional<std::string> secret =
-      keys::DecryptLoginToken(token, std::bind_front(&access::CallerTable::TokenHashOf, &callers));
-  if (api::CallerPtr caller = secret ? callers.ForTokenHash(chain::Sha256(*secret)) : nullptr) {
+  if (api::CallerPtr caller = callers.ForTokenHash(chain::Sha256(SecretOfToken(callers, token)))) {
     return caller;
   }
   return callers.UnknownCallerError(

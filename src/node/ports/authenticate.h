@@ -21,6 +21,9 @@ inline constexpr char kNoCredentialsMessage[] =
 
 /// Returns kDenied if the cluster requires a client certificate, and the request has none.
 [[nodiscard]] Status CheckHasCertificate(const access::CallerTable& callers, bool has_certificate);
+/// Returns the token for which etcd's API has issued this login token, or else `token` itself.
+[[nodiscard]] std::string SecretOfToken(const access::CallerTable& callers,
+                                        const std::string& token);
 /// Accepts a token, or a login token of etcd's API. Returns CallerTable::UnknownCallerError if no
 /// caller has it.
 [[nodiscard]] Result<api::CallerPtr> CallerForToken(const access::CallerTable& callers,

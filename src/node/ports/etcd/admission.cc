@@ -1,6 +1,7 @@
 #include "node/ports/etcd/admission.h"
 
 #include <string>
+#include <utility>
 
 #include "net/grpc/call.h"
 
@@ -12,11 +13,12 @@ RpcStatus AdmitRequest(const Bridge& bridge, const net::http::Request& request, 
     return EtcdError(GrpcCode::kPermissionDenied, "permission denied: " + request.denial);
   }
   if (bridge.has_keys()) {
-    const std::string token(request.Header("token").value_or(request.token));
+    std::string token(request.Header("token").value_or(request.token));
     context->has_certificate = request.peer != nullptr;
     const Result<CallerPtr> caller = is_public ? CallerPtr() : bridge.Authenticate(request, token);
     if (caller.ok()) {
       context->caller = caller.value();
+      context->token = std::move(token);
     } else if (caller.status().code() == Code::kUnavailable) {
       return NoLeaderError();
     } else if ((token.empty() && context->has_certificate) ||

@@ -46,6 +46,7 @@ class Channel {
     const void* connection = nullptr;  ///< As in net::http::Request.
     std::size_t body_bytes = 0;        ///< Size of the request body that the gateway holds.
     std::shared_ptr<void> stream_permit = nullptr;  ///< From StreamLimiter; only for streams.
+    std::string token = {};  ///< The token that has identified `caller`, if any.
   };
   /// Runs in a later turn, once the client can accept more data; never if the call ends first.
   using CapacityCallback = std::function<void()>;

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <functional>
 #include <new>
 #include <optional>
@@ -9,6 +8,8 @@
 #include "api/ops/scan.h"
 #include "api/user_format.h"
 #include "base/common/return_if_error.h"
+#include "base/password/password.h"
+#include "core/chain/sha256.h"
 #include "node/ports/etcd/handlers.h"
 #include "node/ports/etcd/members.h"
 #include "node/ports/etcd/snapshot_file.h"
@@ -18,6 +19,19 @@ namespace {
 
 /// A scan of all keys starts over if it loses its revision to pruning.
 constexpr int kMaxSnapshotScans = 3;
+
+/// etcd needs a bcrypt hash, which cairn can compute only for the token that the call has shown. So
+/// whoever saves a snapshot can log in to the restored etcd in the same way.
+void KeepTokenAsPassword(const std::string& token, api::Users* users) {
+  const Hash token_hash = chain::Sha256(token);
+  for (auto& [name, user] : users->users) {
+    api::Credentials& credentials = user.credentials;
+    if (credentials.token_hash == token_hash && credentials.password_hash.empty() &&
+        password::CheckPassword(token).ok()) {
+      credentials.password_hash = password::HashPassword(token).hash;
+    }
+  }
+}
 
 class SnapshotCall final : public Receiver, public std::enable_shared_from_this<SnapshotCall> {
  public:
@@ -179,23 +193,22 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
     if (!node_call_->status().ok()) {
       return End(ToRpcStatus(node_call_->status()));
     }
-    if (port_->bridge().has_keys()) {
-      api::Users all = api::DecodeUsers(std::get<api::Answer>(node_call_->reply()).value).value();
-      if (std::ranges::none_of(all.users, [](const auto& entry) {
-            return entry.second.roles.contains(api::kRoot) &&
-                   !entry.second.credentials.password_hash.empty();
-          })) {
-        port_->warn(
-            "no admin has a password, so only an admin's certificate can manage an etcd that "
-            "restores "
-            "this snapshot; run `cairn user add root --role admin --with password`, and save it "
-            "again");
-      }
-      state_->file.EnableAuth(std::move(all));
-    }
-    RunOnDiskThread([revision = scan_->summary().revision](
-                        DiskState* state) { return state->file.EndKeys(revision); },
-                    &SnapshotCall::BuildChunk);
+    const Bridge& bridge = port_->bridge();
+    std::optional<api::Users> users =
+        bridge.has_keys()
+            ? api::DecodeUsers(std::get<api::Answer>(node_call_->reply()).value).value()
+            : std::optional<api::Users>();
+    RunOnDiskThread(
+        [users = std::move(users), revision = scan_->summary().revision,
+         token = SecretOfToken(*bridge.callers(), channel_->context().token)](
+            DiskState* state) mutable {
+          if (users) {
+            KeepTokenAsPassword(token, &*users);
+            state->file.EnableAuth(*std::move(users));
+          }
+          return state->file.EndKeys(revision);
+        },
+        &SnapshotCall::BuildChunk);
   }
 
   void BuildChunk() {
