@@ -21,7 +21,7 @@
 // While a write that only appends is being committed, further turns may run. They skip the commit and
 // OnDurable, and end when the commit does, or when AwaitsCommit says so.
 //
-// The replica itself contains roles and agreement: replica.cc (turn, time, roles), dispatch.cc
+// The replica itself contains roles and agreement: replica.cc (turn, time), roles.cc, dispatch.cc
 // (which message goes to which handler), agreement.cc (the messages of src/core/paxos), sealing.cc (a
 // leader's blocks and probe rounds), signers.cc (who signs heads), describe.cc (what people are told),
 // manage.cc (calls of admins). Seven objects do the rest:
@@ -272,7 +272,7 @@ class Replica {
   /// Whether this life is over: the replica sends and does nothing.
   [[nodiscard]] bool Ended() const { return core_.exit_reason.has_value(); }
 
-  // Roles (replica.cc).
+  // Roles (roles.cc) and heartbeats (replica.cc).
   void KeepLeading();
   void ConsiderElection();
   void BeginElection();
