@@ -30,9 +30,6 @@ class Transmissions {
   /// Returns kUnknownOutcome if the write is in doubt, else kUnavailable.
   [[nodiscard]] Code TimeoutCode() const;
 
- protected:
-  [[nodiscard]] bool is_write() const { return write_; }
-
  private:
   bool write_;
   bool refused_ = false;

@@ -143,7 +143,6 @@ struct UserEdit {
 
   [[nodiscard]] bool has_user() const { return kind <= Kind::kRevokeRole; }
   [[nodiscard]] bool has_role() const { return kind >= Kind::kGrantRole; }
-  [[nodiscard]] bool has_grant() const { return kind >= Kind::kGrant; }
   friend bool operator==(const UserEdit&, const UserEdit&) = default;
 };
 

@@ -161,7 +161,7 @@ void AddRecover(CLI::App* app, cairn::offline::RecoverOptions* command, int* exi
       "Rebuild a cluster that has lost a majority of its disks, from the data of stopped nodes");
   recover
       ->add_option("DIR", command->directories,
-                   "The surviving data directories; the most complete one is used")
+                   "The surviving data directories; their valid blocks are combined")
       ->required()
       ->expected(1, -1);
   recover

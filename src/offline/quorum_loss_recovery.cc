@@ -35,7 +35,7 @@ constexpr char kDataLossWarning[] =
     "What may be lost: anything that only the missing nodes had accepted. Writes that were\n"
     "acknowledged after {} last heard from the others (its last block is of {})\n"
     "may be lost, and their number is unknown. Name the directory of every other node that\n"
-    "can still be read, too: the most complete one is used.\n"
+    "can still be read, too: their valid blocks are combined.\n"
     "\n"
     "What must never be done afterwards: start a node on one of the old directories, even on a\n"
     "lost one that turns up again. The new nodes refuse it, but a majority of such nodes is\n"

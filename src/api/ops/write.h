@@ -44,7 +44,6 @@ class Write final : public Op {
   void StampBase(Slot decided);
   [[nodiscard]] const api::CallBody& call() const { return call_; }
   void OnSent(Micros now);
-  [[nodiscard]] const api::Transmissions& transmissions() const { return transmissions_; }
 
  private:
   enum class Phase : std::uint8_t { kNew, kPreparing, kInFlight, kRefused, kBackingOff };

@@ -1,6 +1,6 @@
 #pragma once
-// Every limit of cairn in one place, each with its unit and its reason. A person who exceeds a
-// limit gets a clear error and loses nothing.
+// The limits that several layers share, each with its unit and its reason. A limit of one part is
+// defined in that part. A person who exceeds a limit gets a clear error and loses nothing.
 
 #include <cstddef>
 #include <cstdint>

@@ -96,8 +96,6 @@ class ReplyDecoder {
   /// Parses a frame. Usage, and Next has no replies, if the bytes are not a valid frame or the
   /// frame has another version.
   Status Open(std::string_view frame);
-  /// The header of the last valid frame: the node that sent it, and its cluster.
-  [[nodiscard]] const ClientHeader& header() const;
   /// Replies of the frame that Next has not returned yet.
   [[nodiscard]] std::size_t left() const;
   /// Returns the next reply, with every field checked and every block verified. Usage, with the

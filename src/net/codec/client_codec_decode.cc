@@ -551,8 +551,6 @@ Status ReplyDecoder::Open(std::string_view frame) {
   return Status::Ok();
 }
 
-const ClientHeader& ReplyDecoder::header() const { return impl_->header; }
-
 std::size_t ReplyDecoder::left() const {
   return impl_->envelope == nullptr ? 0 : Left(impl_->envelope->replies_size(), impl_->next);
 }
