@@ -5,10 +5,11 @@ import concurrent.futures
 import json
 import pathlib
 import shlex
+import signal
 import subprocess
 import sys
 
-from harness.cluster import PATIENCE, PROGRAM
+from harness.cluster import PATIENCE, PROGRAM, wait_until
 from harness.crashtest_case import CrashtestCase
 from harness.fault_client import NEEDS_LEADER, TRIGGER, WRITES
 from harness.tools import require
@@ -61,25 +62,26 @@ class CrashtestFidelity(CrashtestCase):
                            ETCDCTL_ENDPOINTS=endpoints_of(cluster, *nodes))
 
     def record_paused_majority(self, writes):
+        """A leader refuses the writes that arrive after it has noticed the pause. So the followers
+        first hold back only their votes, and pause once the leader has proposed all writes."""
         cluster = self.make_cluster(3, etcd=True).form()
         leader = cluster.leader()
-        followers = " ".join(str(node.process.pid) for node in cluster.nodes.values()
-                             if node.id != leader)
-        return self.record((), f"kill -STOP {followers}", f"kill -CONT {followers}", "timeout",
-                           *writes, ETCDCTL_ENDPOINTS=endpoints_of(cluster, leader))
+        followers = [node for node in cluster.nodes.values() if node.id != leader]
+        hold = " && ".join(f"cairn fault hold {node.id} accepted" for node in followers)
+        pids = " ".join(str(node.process.pid) for node in followers)
+        run = self.record((), hold, f"kill -CONT {pids} && cairn fault heal", "timeout", *writes,
+                          CAIRN_CONFIG=str(cluster.config),
+                          ETCDCTL_ENDPOINTS=endpoints_of(cluster, leader))
 
-    def record_real_timeouts(self):
-        """A write that arrives after the leader has noticed the pause is refused, and so is not the
-        case that `timeout` imitates. It is sent again to a new cluster."""
-        record = {}
-        for _ in range(5):
-            missing = [write for write in WRITES if write not in record]
-            for run in [self.record_paused_majority(missing[first:][:BLOCKS_IN_FLIGHT])
-                        for first in range(0, len(missing), BLOCKS_IN_FLIGHT)]:
-                record |= {write: responses for write, responses in run.result().items()
-                           if responses[-1] == "applied"}
-        self.assertCountEqual(record, WRITES)
-        return record
+        def count_undecided():
+            blocks = cluster.chain(leader)
+            decided = cluster.status()["nodes"][leader - 1]["decided"]
+            return sum(len(block["requests"]) for block in blocks if block["slot"] > decided)
+
+        wait_until("the leader has proposed all writes", lambda: count_undecided() >= len(writes))
+        for node in followers:
+            node.process.send_signal(signal.SIGSTOP)
+        return run
 
     def assert_same(self, imitated, real):
         differences = [f"{name}\n  real:     {real[name]}\n  imitated: {imitated[name]}"
@@ -101,7 +103,10 @@ class CrashtestFidelity(CrashtestCase):
                 self.assert_same(imitated.result(), record)
 
     def test_a_timeout_answers_as_a_leader_whose_majority_is_paused(self):
-        real = self.record_real_timeouts()
+        groups = [self.record_paused_majority(WRITES[first:][:BLOCKS_IN_FLIGHT])
+                  for first in range(0, len(WRITES), BLOCKS_IN_FLIGHT)]
+        real = {write: seen for group in groups for write, seen in group.result().items()}
+        self.assertCountEqual(real, WRITES)
         self.assertEqual(real["put"], [f"after a wait: {TIMED_OUT}", "applied"])
         runs = {write: self.record_imitation("--point 1:timeout", "timeout", write)
                 for write in WRITES}

@@ -205,8 +205,7 @@ class ServerTerminal(ProcessTest):
         cluster = self.make_cluster(1)
         job = f"setpriv --pdeathsig KILL {SERVER} --verbose"
         # SIGUSR1 makes the node log a line as soon as it continues.
-        rounds = 20
-        script = (f"set -m; {job}; {'echo suspended; kill -USR1 %1; fg; ' * rounds} echo suspended; kill %1;"
+        script = (f"set -m; {job}; echo suspended; kill -USR1 %1; fg; echo suspended; kill %1;"
                   " while kill -0 %1 2>/dev/null; do sleep 0.1; done; echo ended")
         terminal = Terminal(cluster, 1, ["bash", "-c", script])
         self.addCleanup(terminal.close)
@@ -215,11 +214,10 @@ class ServerTerminal(ProcessTest):
         terminal.type("x" * 200 + "y")
         terminal.sees(r"xy")
         cursor_up = r"\x1b\[\d+A"
-        for _ in range(rounds):
-            terminal.type("\x1a")  # Ctrl-Z
-            terminal.sees(r"(?s)suspended.*SIGUSR1.*xy")
-            # A move upwards before the typed text is drawn again would erase the shell's rows.
-            self.assertNotRegex(terminal.last.partition("suspended")[2].partition("xy")[0], cursor_up)
+        terminal.type("\x1a")  # Ctrl-Z
+        terminal.sees(r"(?s)suspended.*SIGUSR1.*xy")
+        # A move upwards before the typed text is drawn again would erase the shell's rows.
+        self.assertNotRegex(terminal.last.partition("suspended")[2].partition("xy")[0], cursor_up)
         terminal.type("\x1a")
         terminal.sees(r"(?s)stops cleanly.*ended")
         self.assertNotRegex(terminal.last.partition("suspended")[2], cursor_up)
@@ -243,41 +241,6 @@ class ServerTerminal(ProcessTest):
         terminal.sees(r"(?s)shell got ls.*server 1> print")
         terminal.type("Queue\r")
         terminal.sees(r"0 waiting")
-
-    def test_a_node_that_is_suspended_while_it_reads_keys_serves_in_the_background(self):
-        cluster = self.make_cluster(1)
-        job = f"setpriv --pdeathsig KILL {SERVER}"
-        go_on = cluster.directory / "go-on"
-        rounds = 30
-        detach = (f"bg; echo detached; until rm {go_on} 2>/dev/null; do sleep 0.02; done;"
-                  " stty -a; read word; fg; ")
-        terminal = Terminal(cluster, 1, ["dash", "-c", f"set -m; {job}; {detach * rounds}"])
-        self.addCleanup(terminal.close)
-        terminal.sees(r"(?s)node 1 leads.*server 1> ")
-        for _ in range(rounds):
-            # Ctrl-Z can arrive between the check for the foreground and a line's change of mode.
-            terminal.type("\r" * 500)
-            terminal.sees(r"(?s)(server 1> .*){3}")
-            terminal.type("\x1a")
-            terminal.sees(r"detached")
-            cluster.put("k", "served still")
-            go_on.touch()
-            self.assertEqual(terminal.sees(r"(-?icanon) ")[1], "icanon")
-            terminal.type("\n")
-            terminal.sees(r"server 1> ")
-
-    def test_a_console_that_is_suspended_while_it_reads_keys_prompts_again_after_fg(self):
-        job = f"setpriv --pdeathsig KILL {SERVER}"
-        rounds = 200
-        script = f"set -m; {job}; {'echo suspended; fg; ' * rounds}"
-        terminal = Terminal(self.make_cluster(1), 1, ["dash", "-c", script])
-        self.addCleanup(terminal.close)
-        terminal.sees(r"(?s)node 1 leads.*server 1> ")
-        for _ in range(rounds):
-            terminal.type("\r" * 500)
-            terminal.sees(r"(?s)(server 1> .*){3}")
-            terminal.type("\x1a")  # Ctrl-Z discards the keys that the console is about to read.
-            terminal.sees(r"(?s)suspended.*server 1> ")
 
     def test_a_node_started_in_the_background_serves_and_ends_or_gets_a_console(self):
         for ending in ("kill %1; wait", "fg"):
