@@ -66,7 +66,7 @@ endif()
 # cairn_library(NAME FOLDERS folder... [EXCEPT subfolder...] USES library... [COLD]): one library of
 # these folders and their subfolders. COLD is for code that serves no request: at -Og, it compiles in
 # less than half the time.
-set(cold $<$<CONFIG:Release>:-Og>)
+set(cold $<$<CONFIG:Release>:-Og>$<$<BOOL:${CAIRN_COVERAGE}>:-O0>)
 function(cairn_library name)
   cmake_parse_arguments(PARSE_ARGV 1 library COLD "" "FOLDERS;EXCEPT;USES")
   list(TRANSFORM library_FOLDERS APPEND /*.cc)
@@ -80,6 +80,12 @@ function(cairn_library name)
   target_link_libraries(cairn_${name} PUBLIC ${library_USES})
   if(library_COLD)
     target_compile_options(cairn_${name} PRIVATE ${cold})
+  endif()
+  if(CAIRN_COVERAGE)  # %c keeps the counters in one of 8 files, so that they survive a kill.
+    set(profile -fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%8m%c.profraw)
+    target_compile_options(cairn_${name} PRIVATE ${profile} -fcoverage-mapping
+                           "SHELL:-mllvm -runtime-counter-relocation")
+    target_link_options(cairn_${name} INTERFACE ${profile})
   endif()
 endfunction()
 

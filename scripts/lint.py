@@ -2,7 +2,7 @@
 """Lints the files that are not C++, committed or not, and type-checks the Python outside tests/.
 The files in scripts/lint_exempt.txt are left out.
 
-    scripts/lint.py              check the tree that this script is in
+    scripts/lint.py [FILE...]    check the tree that this script is in, or these files of it
     scripts/lint.py --self-test  build tiny repositories and see each tool fire
 """
 
@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -26,6 +27,7 @@ LINTERS = {
 # Exempt modules have no annotations, and a new file may call them.
 MYPY = ("mypy", "--strict", "--follow-imports=silent", "--allow-untyped-calls")
 PAGE = "src/verifiers/verify.html.in"
+GOFMT = ("gofmt", "-l")  # It lists the unformatted files, and exits with 0.
 GOPATH = "/usr/share/gocode"
 # Only Debian's own build of node finds the modules of Debian's eslint by itself.
 ENVIRONMENT = {**os.environ, "NODE_PATH": "/usr/share/nodejs:/usr/lib/nodejs",
@@ -49,15 +51,16 @@ def script_of(page: Path) -> str:
     return str(script).replace("@verifier@", page.with_name("verify.mjs").read_text("utf-8"))
 
 
-def check(root: Path, exempt: set[str]) -> list[str]:
+def check(root: Path, exempt: set[str], selected: Sequence[str] = ()) -> list[str]:
     """Returns the output of each tool that has complaints."""
-    listed = subprocess.check_output(
-        ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=root)
+    listed = subprocess.check_output(["git", "--literal-pathspecs", "ls-files", "-z", "--cached",
+                                      "--others", "--exclude-standard", "--", *selected], cwd=root)
     names = sorted(set(os.fsdecode(listed).split("\0")) - exempt)
     arguments: defaultdict[tuple[str, ...], set[str]] = defaultdict(set)
     for name in (name for name in names if (root / name).is_file()):
         if name.endswith(".go"):
             arguments["go", "vet"].add(f"./{Path(name).parent}")
+            arguments[GOFMT].add(f"./{name}")
         elif language := language_of(root / name):
             arguments[LINTERS[language]].add(f"./{name}")
             if language == "python" and not name.startswith("tests/"):
@@ -75,14 +78,15 @@ def check(root: Path, exempt: set[str]) -> list[str]:
         results = [subprocess.run(command, input=text, cwd=root, capture_output=True, text=True,
                                   env={**ENVIRONMENT, "MYPY_CACHE_DIR": cache}, check=False)
                    for command, text in runs]
-    return [f"{run.args[0]}:\n{run.stdout}{run.stderr}" for run in results if run.returncode != 0]
+    return [f"{run.args[0]}:\n{run.stdout}{run.stderr}" for run in results
+            if run.returncode != 0 or (run.args[0] == GOFMT[0] and run.stdout)]
 
 
 def main(arguments: list[str]) -> int:
     if arguments == ["--self-test"]:
         test = ROOT / "tests/lint/lint_test.py"
         return subprocess.run([sys.executable, "-B", test, "--buffer"], check=False).returncode
-    if arguments:
+    if not all((ROOT / name).exists() for name in arguments):
         print(__doc__, file=sys.stderr)
         return 2
     if not (ROOT / ".git").exists():
@@ -90,7 +94,7 @@ def main(arguments: list[str]) -> int:
         return 0
     exempt = set((ROOT / "scripts/lint_exempt.txt").read_text("utf-8").splitlines())
     try:
-        complaints = check(ROOT, exempt)
+        complaints = check(ROOT, exempt, arguments)
     except (FileNotFoundError, subprocess.CalledProcessError) as error:
         print(f"lint: a tool is missing or failed: {error}", file=sys.stderr)
         return 1

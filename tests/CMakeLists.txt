@@ -5,7 +5,9 @@ set(large_unit_size ${CMAKE_UNITY_BUILD_BATCH_SIZE})
 if(megabytes_per_core LESS 4000)
   set(large_unit_size 16)
 endif()
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+if(CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+endif()
 
 # The simulator, for its program and its tests.
 file(GLOB sim_sources CONFIGURE_DEPENDS sim/*.cc)

@@ -32,7 +32,7 @@ declare -A sign_of=([g++]=c++ [cmake]=cmake [ninja-build]=ninja
   [curl]=curl [clang]=clang++ [libclang-rt-dev]=clang++ [clang-format-19]=clang-format-19
   [clang-tidy-22]=clang-tidy-22 [flake8]=flake8 [shellcheck]=shellcheck [eslint]=eslint [mypy]=mypy
   [git]=git [make]=make [patch]=patch [procps]=ps [xz-utils]=xz [openssl]=openssl [strace]=strace
-  [tmux]=tmux [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
+  [tmux]=tmux [lld]=ld.lld [llvm]=llvm-symbolizer [etcd-client]=etcdctl [python3-pytest]=pytest
   [promtool]=promtool [prometheus]=promtool [systemd]=systemd-analyze [zsh]=zsh [man-db]=man
   [golang-go]=go [iproute2]=ip [nodejs]=node [libfaketime]=faketime [python3-cryptography]=cryptography.py)
 

@@ -37,6 +37,7 @@ class Lint(unittest.TestCase):
             ("eslint", "tests/bad.mjs", "const unused = 1;\n"),
             ("eslint", lint.PAGE, PAGE.replace("CALL", "missing")),
             ("go", "tests/load/main.go", GO.replace("VALUE", '"text"')),
+            ("gofmt", "tests/wide/main.go", GO.replace("VALUE", "  1")),
         )
         complaints = self.check({name: text for _, name, text in bad})
         for tool, name, _ in bad:
