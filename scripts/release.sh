@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the checks that a release needs besides CI. The default parts take 140 minutes on two cores.
+# Runs the checks that a release needs besides CI. The default parts take 3 hours on two cores.
 #
 #   scripts/release.sh            runs the default parts that have not passed yet
 #   scripts/release.sh --all      runs all parts that have not passed yet
@@ -101,8 +101,8 @@ for file in tests/acceptance/*.py; do
 done
 part shared short-crash-loop "scripts/crash_loop.sh 50"
 part shared drills "scripts/drill.sh all"
+part shared asan "run_tests asan clang-tidy"
 part shared tsan "run_tests tsan"
-part optional asan "run_tests asan"
 part optional crash-loop "scripts/crash_loop.sh 200"
 part optional soak "scripts/soak.sh 10"
 # Long checks are split, so that an interruption loses little.

@@ -40,13 +40,17 @@ function(schedule name labels)
     set(alone ON)
     set(cost 1)  # These jobs come last, so that no processor idles while one waits for its turn.
   endif()
+  set(timeout 900)
+  if(labels STREQUAL "heavy")
+    set(timeout 2700)  # Four of these jobs share two processors.
+  endif()
   # Plain ctest runs only what a plain build provides. The other jobs need `ctest -C all`.
   if(NOT labels MATCHES "^(quick|full|heavy|soak)$")
     set(configurations CONFIGURATIONS all)
   endif()
   add_test(NAME ${name} COMMAND ${job_COMMAND} ${configurations})
   set_tests_properties(${name} PROPERTIES
-                       LABELS "${labels}" COST ${cost} RUN_SERIAL ${alone} TIMEOUT 900
+                       LABELS "${labels}" COST ${cost} RUN_SERIAL ${alone} TIMEOUT ${timeout}
                        WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                        ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${PROJECT_SOURCE_DIR}/build/tools/bin
                        FAIL_REGULAR_EXPRESSION "\nRan 0 tests in [0-9.]+s\n+OK\n;==. 0 tests from"
@@ -121,20 +125,20 @@ schedule(check.format lint NEEDS clang-format-19
          COMMAND find src storage tests -regex [[.*\.\(h\|cc\)]] -exec clang-format-19 --dry-run -Werror {} +)
 schedule(check.structure lint COMMAND scripts/tidy.py)
 schedule(check.structure-self-test lint COMMAND scripts/tidy.py --self-test)
-set(lint_tools git flake8 shellcheck eslint mypy go)
+set(lint_tools git flake8 shellcheck eslint mypy go gofmt)
 schedule(check.lint lint NEEDS ${lint_tools} COMMAND scripts/lint.py)
 schedule(check.lint-self-test lint NEEDS ${lint_tools} COMMAND scripts/lint.py --self-test)
 schedule(check.clang-tidy clang-tidy NEEDS clang-tidy-22
-         COMMAND scripts/clang_tidy.py ${PROJECT_BINARY_DIR} ${cores}
-         PROPERTIES PROCESSORS ${cores} TIMEOUT 1800)
-# ctest first starts the jobs on which others depend. Later, clang-tidy would never find its processors free.
-set_property(TEST check.situations APPEND PROPERTY DEPENDS check.clang-tidy)
+         COMMAND scripts/clang_tidy.py ${PROJECT_BINARY_DIR} PROPERTIES TIMEOUT 1800)
+# A checkout does not know which of its commits are new, so CI checks those of its last 24 hours.
+schedule(check.clang-tidy-recent lint NEEDS clang-tidy-22 git
+         COMMAND sh -c [[day=$(($(git log -1 --format=%ct) - 86400)) &&
+                         scripts/clang_tidy.py "$0" --since "$(git rev-list -1 --before="@$day" HEAD)"]]
+                 ${PROJECT_BINARY_DIR}
+         PROPERTIES TIMEOUT 1800)
 
 # The sanitizers have their own build trees (CMakePresets.json).
 set(asan ${PROJECT_SOURCE_DIR}/build/asan)
-schedule_unit_tests(asan "asan;asan-net" ${asan} cairn_net_suite)
-schedule_unit_tests(asan asan-net ${asan} cairn_fuzz_test)  # For `asan`, the node suite has these tests.
-list(REMOVE_ITEM unit_binaries cairn_net_suite)
 foreach(binary ${unit_binaries})
   schedule_unit_tests(asan asan ${asan} ${binary})
 endforeach()

@@ -21,7 +21,6 @@ prepare_tests() {
       full) packages+=("${test_packages[@]}") release+=(all_tests) ;;
       heavy) packages+=("${test_packages[@]}") release+=(process_test_tools) ;;
       lint | clang-tidy) packages+=("${lint_packages[@]}") ;;
-      asan-net) packages+=("${sanitizer_packages[@]}") asan+=(cairn_net_suite cairn_fuzz_test) ;;
       asan) packages+=("${sanitizer_packages[@]}") asan+=(unit_tests cairn-sim) ;;
       tsan) packages+=("${sanitizer_packages[@]}") tsan+=(cairn_threads_suite) ;;
       *) fail "the test schedule has no label $label." ;;

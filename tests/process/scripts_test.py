@@ -82,7 +82,7 @@ class ReleaseScript(_InAFolder):
         default = "\n".join(self.commands_run_by())
         self.assertRegex(default, "^build \n.*put,get.*\n.*door.*\n.*kubernetes.*\n.*failover.*\n"
                          ".*value-size 100000.*\ntest heavy\n(acceptance \\w+\n)+"
-                         "crash_loop 50\ndrill all\ntest tsan$")
+                         "crash_loop 50\ndrill all\ntest asan clang-tidy\ntest tsan$")
         self.assertIn("\nacceptance upgrade\n", default)
         self.assertIn(f"\n{100 * len(self.seeds)} seeds passed", self.output)
         self.assertLess(len(self.seeds), 500, "the time limit must end the seeds")
@@ -91,7 +91,7 @@ class ReleaseScript(_InAFolder):
         self.assertEqual(self.commands_run_by("--status"), [])
         others = self.commands_run_by("--all")
         self.assertLessEqual({"acceptance arm64", "crash_loop 200",
-                              "soak 10", "fuzz 10 4", "test asan"}, set(others))
+                              "soak 10", "fuzz 10 4"}, set(others))
         self.assertNotIn("test heavy", others)
         self.assertNotRegex(self.output, "open:|optional:")
 
