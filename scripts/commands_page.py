@@ -17,6 +17,7 @@ This page has the help of each command, as `cairn help COMMAND` and `man cairn-C
 
 <!-- Do not edit. To update: scripts/commands_page.py build/cairn >docs/reference/commands.md -->
 """
+USUAL_OPTIONS = ("`--config`", "`--key`", "`--timeout`", "`--json`")
 COMMAND_ROW = re.compile(r"(?m)^  ([a-z][\w-]*)  ")
 # A row of options, with its continuation lines.
 OPTION_ROW = re.compile(r"(?m)^  -.*(?:\n   .*)*\n?")
@@ -60,8 +61,8 @@ def sections(binary: str, common_rows: set[str], *words: str) -> Iterator[str]:
     yield code_block("\n\n".join(kept))
     if subcommands:
         yield f"Subcommands: {links(subcommands, *words)}.\n"
-    if common:
-        yield f"Common options: {', '.join(common)}.\n"
+    if set(common) != set(USUAL_OPTIONS) and (common or not subcommands):
+        yield f"Common options: {', '.join(common) or 'none'}.\n"
     for name in subcommands:
         yield from sections(binary, common_rows, *words, name)
 
@@ -79,7 +80,8 @@ def page(binary: str) -> str:
             body.append(f"## {title}\n")
             for name in names:
                 body += sections(binary, common_rows, name)
-    return "\n".join([INTRODUCTION, index, "## Common options\n", code_block(common), *body])
+    rule = "A command takes the first four, unless its section lists fewer.\n"
+    return "\n".join([INTRODUCTION, index, "## Common options\n", code_block(common), rule, *body])
 
 
 if __name__ == "__main__":

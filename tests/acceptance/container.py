@@ -202,7 +202,7 @@ class Compose:
         self.containers = {
             name: Container(case, name, each["volumes"]) for name, each in self.services.items()
         }
-        self.put, self.get, self.add_key, self.add_token, self.reload = (
+        self.put, self.get, self.add_user = (
             words[5:] for words in documented("docker compose run --rm cairn")
         )
 
@@ -238,12 +238,8 @@ class Compose:
             self.case.assertEqual(self.containers[node].signal(signal.SIGTERM), 0)
 
     def add_client(self):
-        """Adds the manual's client, and returns its option for etcdctl."""
-        self.cairn(*self.add_key)
-        token = self.cairn(*self.add_token)
-        self.setup()
-        self.cairn(*self.reload)
-        return f"--user=app:{token}"
+        """Adds the manual's user, and returns its option for etcdctl."""
+        return f"--user=app:{self.cairn(*self.add_user)}"
 
 
 class Image(unittest.TestCase):
