@@ -211,6 +211,19 @@ def move_users(etcd):
     print("ok: users keep their passwords and rights, in cairn and back in etcd", flush=True)
 
 
+def move_admins_token(etcd):
+    with contextlib.closing(Cluster(1, etcd=True, prefix="cairn-etcd-snapshot-")) as cluster:
+        assert cluster.cairn("keys", "init").code == 0
+        token = cluster.cairn("keys", "token", "--add", "admin", "--json").json["token"]
+        file = etcd.save(cluster.form().etcd_port(1), "by-token", "--user", f"admin:{token}")
+    etcd.restore(file, "restored-by-token")
+    with etcd.running("restored-by-token") as port:
+        login = post(port, "auth/authenticate", name="admin", password=token)[1]
+        assert is_allowed(port, login["token"], "kv/put", "any"), login
+        assert "token" not in post(port, "auth/authenticate", name="admin", password="wrong")[1]
+    print("ok: the admin that saved a snapshot logs in to etcd with its token", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -233,6 +246,7 @@ def main():
             move_bumped(etcd, file, state)
         move_nothing(etcd)
         move_users(etcd)
+        move_admins_token(etcd)
 
 
 if __name__ == "__main__":

@@ -145,7 +145,8 @@ class ReleaseScript(_InAFolder):
             wait_until("the seeds end", lambda: not os.path.exists(f"/proc/{line.split()[2]}/cwd"))
         self.write("blocking", "")
         (self.folder / "slow-seeds").unlink()
-        self.assertEqual(self.commands_run_by(), ["drill all", "test tsan"])
+        self.assertEqual(self.commands_run_by(),
+                         ["drill all", "test asan clang-tidy", "test tsan"])
         self.assertTrue(self.seeds)
 
     def test_an_unknown_part_runs_nothing(self):
