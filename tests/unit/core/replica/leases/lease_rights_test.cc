@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/permission.h"
 #include "api/transaction_format.h"
 #include "unit/core/replica/one_node.h"
 
