@@ -108,7 +108,8 @@ start structure scripts/tidy.py
 ((${#present[@]} == 0)) || start lint scripts/lint.py "${present[@]}"
 if ((${#cpp[@]} > 0)); then
   # clang-tidy needs the generated headers.
-  cmake --build "$build" --target cairn_{,etcd_,crashtest_}proto -- --quiet || fail_build "protoc has failed."
+  cmake --build "$build" --target cairn_{,etcd_,crashtest_}proto | sed '/no work to do/d' ||
+    fail_build "the messages in proto do not compile."
   start clang-tidy scripts/clang_tidy.py "$build" --since "$base"
 fi
 if ((${#targets[@]} == 0)) || cmake --build "$build" --target "${!targets[@]}"; then
