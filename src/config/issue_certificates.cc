@@ -246,8 +246,15 @@ class CertificateIssuer {
                      PrefixLines(options_.access) + PinsLine(pins));
       return Status::Ok();
     }
-    // While the authority is being replaced, clients still use the certificates of the old one.
     const std::optional<std::vector<Hash>>& old = client->caller.certificates;
+    // The certificate may have been withdrawn on purpose, so it is not pinned again.
+    if (!is_new && old && std::ranges::count(*old, pins.front()) == 0 &&
+        std::ranges::count(options_.clients, name) > 0) {
+      return Status::Usage("the certificate_sha256 of client " + Quoted(name) + " refuses " +
+                           planned.certificate +
+                           "; move that file and its key away, and run this again");
+    }
+    // While the authority is being replaced, clients still use the certificates of the old one.
     if (!is_new || (result_.is_new_authority && cluster_.nodes.front().tls.enabled() && !old)) {
       return Status::Ok();
     }

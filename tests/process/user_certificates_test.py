@@ -85,6 +85,9 @@ class UserCertificates(UserTest):
         shutil.copy(self.folder / "certs/admin.pem", self.folder / "own.pem")
         shutil.copy(self.folder / "certs/admin.key", self.folder / "own-key.pem")
         self.assert_puts(stranger=UNKNOWN_CERTIFICATE, own=ACCEPTED)
+        self.edit(self.users()["admin"]["certificates"][0], "0" * 64)
+        self.must("keys", "certs")
+        self.assertIn("refuses", self.must("keys", "certs", "admin", code=2).err)
 
     def test_any_name_works_and_only_with_the_pinned_key(self):
         for subject, name in (("/CN=system:node:worker7", "system:node:worker7"),
