@@ -47,9 +47,9 @@ select_tests() {
   case $file in
     src/*.cc | src/*.h | storage/*.cc | storage/*.h)
       select_test_folder "unit/${folder#src/}" || untested[$folder]=yes targets[cairn]=yes
-      [[ $file != *.h ]] || targets[cairn]=yes
-      [[ $file != src/core/* ]] || targets[cairn-sim]=yes
+      [[ $file != *.h && $file != */main.cc ]] || targets[cairn]=yes
       ;;&
+    src/core/* | tests/sim/*.cc | tests/sim/*.h) targets[cairn-sim]=yes ;;&
     src/core/paxos/* | src/core/replica/* | tests/scenarios/*)
       targets[cairn_scenarios_test]=yes filters[cairn_scenarios_test]='*'
       ;;
@@ -62,6 +62,7 @@ select_tests() {
   esac
 }
 
+echo "Files changed since $(git log -1 --format='%h (%s)' "$base"): ${#changed[@]}"
 for file in "${changed[@]}"; do
   select_tests "$file"
   [[ -f $file ]] || continue
@@ -134,4 +135,4 @@ finish
 
 ((${#untested[@]} == 0)) || echo "NOT TESTED here, so run their tests yourself: changes in ${!untested[*]}"
 ((${#failed[@]} == 0)) || fail "FAILED after $SECONDS s: $(printf '%s; ' "${failed[@]}")see above."
-echo "The checks passed in $SECONDS s. Run .ci/run before the change lands."
+echo "The checks passed in $SECONDS s. Run .ci/run for the other tests, such as those of real processes."
