@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/common/coding.h"
+#include "base/text/controls.h"
 #include "base/text/text.h"
 #include "config/cluster.h"
 #include "core/access/caller_table.h"

@@ -7,6 +7,7 @@
 #include "api/ops/call.h"
 #include "api/ops/scan.h"
 #include "api/user_format.h"
+#include "base/common/check.h"
 #include "base/common/return_if_error.h"
 #include "base/password/password.h"
 #include "core/chain/sha256.h"
@@ -194,10 +195,11 @@ class SnapshotCall final : public Receiver, public std::enable_shared_from_this<
       return End(ToRpcStatus(node_call_->status()));
     }
     const Bridge& bridge = port_->bridge();
-    std::optional<api::Users> users =
-        bridge.has_keys()
-            ? api::DecodeUsers(std::get<api::Answer>(node_call_->reply()).value).value()
-            : std::optional<api::Users>();
+    std::optional<api::Users> users;
+    if (bridge.has_keys()) {
+      users = api::DecodeUsers(std::get<api::Answer>(node_call_->reply()).value);
+      CAIRN_CHECK(users.has_value(), "this node has encoded the users");
+    }
     RunOnDiskThread(
         [users = std::move(users), revision = scan_->summary().revision,
          token = SecretOfToken(*bridge.callers(), channel_->context().token)](
