@@ -6,6 +6,7 @@
 #include "base/system/log_context.h"
 #include "config/host.h"
 #include "config/listen.h"
+#include "config/members_file.h"
 #include "net/wire/endpoint.h"
 #include "net/wire/tcp.h"
 #include "node/connections.h"
