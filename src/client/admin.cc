@@ -154,11 +154,18 @@ Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBo
 
 Result<api::FaultDone> Reload(Client& client, NodeId node) {
   Result<api::FaultDone> done = SendAtMostOnce(client, node, api::ReloadCall{});
-  // A reload that changes this client's own entry closes its connection, and the reply is lost.
-  if (done.status().code() == Code::kUnavailable && client.Hello(node).ok()) {
-    done = SendAtMostOnce(client, node, api::ReloadCall{});
+  if (done.status().code() != Code::kUnavailable) {
+    return done;
   }
-  return done;
+  // A reload that changes this client's own entry closes its connection, and the reply is lost.
+  const Status hello = client.Hello(node);
+  if (hello.code() == Code::kDenied) {
+    return Status(
+        Code::kUnknownOutcome,
+        "it no longer accepts your key, so it has probably reloaded; to make sure, reload "
+        "again with a current key");
+  }
+  return hello.ok() ? SendAtMostOnce(client, node, api::ReloadCall{}) : done;
 }
 
 Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {

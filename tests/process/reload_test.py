@@ -67,6 +67,23 @@ class Reload(ProcessTest):
         self.assert_serves(self.trust("new"))
         self.assertEqual(self.cluster.cairn("get", "a", "--key", self.folder / "ann.key").code, 3)
 
+    def test_a_reload_that_withdraws_its_own_key_is_not_reported_as_unapplied(self):
+        """Follows the replacement of the admin's key in docs/operate/security.md."""
+        cluster, own = self.cluster, self.folder / "keys/client.key"
+        self.assertEqual(cluster.cairn("keys", "init").code, 0)
+        cluster.form()
+        old = cluster.cairn("keys", "show", own, "--json").json["key"]
+        self.change(f'key = "{old}"\n', "")
+        self.assertEqual(cluster.cairn("keys", "new", "admin", "--add", cwd=self.folder).code, 0)
+        done = cluster.cairn("keys", "reload", "--timeout", "10")
+        self.assertEqual(done.code, 5, done)
+        self.assertIn("no longer accepts your key", done.err)
+        self.assertEqual(cluster.cairn("get", "k").code, 7)
+        (self.folder / "admin.key").rename(own)
+        done = cluster.cairn("keys", "reload", "--key", self.folder / "keys/node1.key")
+        self.assertEqual(done.code, 0, done)
+        cluster.put("k", "v")
+
     def test_a_cluster_without_keys_takes_a_new_certificate_too(self):
         self.cluster.form(lambda _: ["env", f"HOME={self.folder}"])
         self.change('"old.', '"~/new.')

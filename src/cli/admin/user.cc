@@ -121,7 +121,7 @@ std::string RemainingRightText(const std::string& role, const std::string& verb,
                                const api::Grant& grant) {
   return "the role " + text::Quote(role, role.size()) + " " + verb + " this user " +
          api::DescribeGrant(grant) +
-         ", or a part of it; revoke that too (see `cairn user list NAME`)";
+         ", or a part of it; `cairn user list` shows what else to revoke";
 }
 
 /// Returns a sentence if the user can still read keys of the revoked grants, or else "". That does
