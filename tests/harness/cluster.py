@@ -53,7 +53,7 @@ class NotServed(AssertionError):
 def wait_until(what, condition, patience=PATIENCE):
     """Returns the first true value of `condition`, or fails with `what` as its message. A condition
     that raises NotServed is polled again."""
-    deadline = time.monotonic() + patience
+    began = time.monotonic()
     while True:
         reason = ""
         try:
@@ -61,9 +61,11 @@ def wait_until(what, condition, patience=PATIENCE):
                 return value
         except NotServed as error:
             reason = f"\n{error}"
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > patience:
             raise AssertionError(f"waited {patience} s in vain: {what}{reason}")
-        time.sleep(0.01)
+        # Most conditions run a command, so a long wait at full rate would occupy a processor.
+        time.sleep(min(0.01 + waited / 8, 0.2))
 
 
 class Done:

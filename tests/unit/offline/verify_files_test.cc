@@ -3,6 +3,7 @@
 #include "offline/verify.h"
 #include "storage/directory/signing_seed.h"
 #include "storage/ledger/salvage_mark.h"
+#include "storage/state/state.h"
 #include "tests/unit/base/common/contains.h"
 #include "tests/unit/offline/survivor_fixture.h"
 
