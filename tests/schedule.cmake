@@ -40,9 +40,9 @@ function(schedule name labels)
     set(alone ON)
     set(cost 1)  # These jobs come last, so that no processor idles while one waits for its turn.
   endif()
-  set(share TIMEOUT 900)
+  set(timeout 900)
   if(labels STREQUAL "heavy")
-    set(share TIMEOUT 2700 PROCESSORS 2)  # These jobs hardly wait, so fewer run at once.
+    set(timeout 2700)  # Four of these jobs share two processors.
   endif()
   # Plain ctest runs only what a plain build provides. The other jobs need `ctest -C all`.
   if(NOT labels MATCHES "^(quick|full|heavy|soak)$")
@@ -50,7 +50,7 @@ function(schedule name labels)
   endif()
   add_test(NAME ${name} COMMAND ${job_COMMAND} ${configurations})
   set_tests_properties(${name} PROPERTIES
-                       LABELS "${labels}" COST ${cost} RUN_SERIAL ${alone} ${share}
+                       LABELS "${labels}" COST ${cost} RUN_SERIAL ${alone} TIMEOUT ${timeout}
                        WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                        ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${PROJECT_SOURCE_DIR}/build/tools/bin
                        FAIL_REGULAR_EXPRESSION "\nRan 0 tests in [0-9.]+s\n+OK\n;==. 0 tests from"

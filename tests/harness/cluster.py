@@ -53,7 +53,7 @@ class NotServed(AssertionError):
 def wait_until(what, condition, patience=PATIENCE):
     """Returns the first true value of `condition`, or fails with `what` as its message. A condition
     that raises NotServed is polled again."""
-    began = time.monotonic()
+    deadline = time.monotonic() + patience
     while True:
         reason = ""
         try:
@@ -61,11 +61,9 @@ def wait_until(what, condition, patience=PATIENCE):
                 return value
         except NotServed as error:
             reason = f"\n{error}"
-        waited = time.monotonic() - began
-        if waited > patience:
+        if time.monotonic() > deadline:
             raise AssertionError(f"waited {patience} s in vain: {what}{reason}")
-        # Most conditions run a command, so a long wait at full rate would occupy a processor.
-        time.sleep(min(0.01 + waited / 8, 0.2))
+        time.sleep(0.01)
 
 
 class Done:
