@@ -50,7 +50,7 @@ api::Answer RefusalAnswer(net::ConnectionWatch::Refusal refusal, const std::stri
     answer.code = Code::kDenied;
     answer.message = "the node at " + endpoint + " does not know this client's key " +
                      keys->own.public_key.ToBase64() +
-                     "; it must be in a [[client]] table of the nodes' cluster file";
+                     "; it must belong to a user, or to a [[client]] table of the cluster file";
   } else if (refusal == Refusal::kOtherUser) {
     answer.code = Code::kDenied;
     answer.message =
