@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "core/chain/ed25519.h"
 #include "sim/answer_check.h"
 #include "sim/careless_client.h"
 #include "sim/changes.h"
@@ -94,6 +95,26 @@ bool Settles(World& world, const Clients& clients) {
       20 * kSecond);
 }
 
+/// The chain names a newcomer's key before it readmits it. A twin from a lost era takes that key
+/// along when it stops, and the cluster bears no further loss until it has named the voter's again.
+bool RegainsKeys(World& world) {
+  const auto has_own_keys = [&](NodeId id) {
+    if (!world.Up(id)) {
+      return true;
+    }
+    const SignerList& list = world.machine(id).signers();
+    return world.replica(id).heads().stored_size() > list.last_slot &&
+           std::ranges::all_of(list.signers, [&](const auto& each) {
+             return !world.Up(each.first) ||
+                    each.second.key == chain::DerivePublicKey(world.disk(each.first).seed());
+           });
+  };
+  return world.era() == 0 ||
+         world.RunUntil(
+             [&] { return world.Converged() && std::ranges::all_of(world.ids(), has_own_keys); },
+             20 * kSecond);
+}
+
 /// R8: the others replace a leader whose blocks do not arrive, and all reports end once its links are repaired.
 std::optional<std::string> ReplaceChokedLeader(World& world, const Clients& clients) {
   const NodeId choked = world.Leader();
@@ -145,6 +166,9 @@ std::optional<std::string> HealAndSettle(World& world, Doors& doors, const Clien
   }
   if (auto breach = plan.changes_members ? FinishChanges(&world) : std::nullopt) {
     return breach;
+  }
+  if (!RegainsKeys(world)) {
+    return Late(world, "R7: the chain does not name the keys of the voters within 20 s");
   }
   if (auto breach = plan.chokes_links ? ReplaceChokedLeader(world, clients) : std::nullopt) {
     return breach;
