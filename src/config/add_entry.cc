@@ -44,10 +44,8 @@ Result<std::string> PlanClientCredential(const Cluster& file, const std::string&
   const auto client =
       std::ranges::find(file.clients, name, [](const Client& each) { return each.caller.name; });
   if (client == file.clients.end()) {
-    const std::string new_role = role.empty() ? "writer" : role;
-    editor->Append("\n[[client]]\n" + TomlLine("name", name) + TomlLine("role", new_role) +
-                   prefix_lines + TomlLine(setting, value));
-    return "Added the new " + new_role + " " + Quoted(name);
+    editor->Append("\n" + FormatNewClient(name, role, prefix_lines + TomlLine(setting, value)));
+    return "Added the new " + (role.empty() ? "writer" : role) + " " + Quoted(name);
   }
   const std::string current_role(api::NameOf(client->caller.role));
   CAIRN_RETURN_IF_ERROR(CheckSameRights(file, client->caller, role, prefix_lines));

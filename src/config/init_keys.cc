@@ -52,12 +52,6 @@ std::string InsertNodeKeys(const std::string& text, const std::map<NodeId, keys:
 
 }  // namespace
 
-std::string FormatClientTable(const std::string& name, const keys::PublicKey& key,
-                              const std::string& role) {
-  return "[[client]]\nname = \"" + name + "\"\nkey = \"" + key.ToBase64() + "\"\nrole = \"" + role +
-         "\"\n";
-}
-
 Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file) {
   Result<Cluster> cluster = LoadClusterToGiveKeys(cluster_file);
   if (cluster.ok() && !cluster->has_keys()) {
@@ -116,7 +110,8 @@ Result<CreatedKeyFiles> InitKeys(const std::string& cluster_file) {
     status = ReplaceClusterFile(
         cluster->path,
         with_keys + "\n# Who may connect, besides the nodes.\n" +
-            FormatClientTable("admin", files.back().second.link.public_key, "admin") + PinsLine({}),
+            FormatNewClient("admin", "admin",
+                            TomlLine("key", files.back().second.link.public_key.ToBase64())),
         created.old_file);
   } else {
     --saved;  // The last file was not written.

@@ -27,8 +27,4 @@ struct CreatedKeyFiles {
 /// Like LoadClusterToGiveKeys, but returns kUsage if the cluster has no keys, and thus no clients.
 [[nodiscard]] Result<Cluster> LoadClusterWithKeys(const std::string& cluster_file);
 
-/// Returns the text of a [[client]] table for the cluster file.
-[[nodiscard]] std::string FormatClientTable(const std::string& name, const keys::PublicKey& key,
-                                            const std::string& role);
-
 }  // namespace cairn::config

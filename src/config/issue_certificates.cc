@@ -36,6 +36,11 @@ bool PathExists(const std::string& path) {
   return std::filesystem::exists(std::filesystem::symlink_status(path, error));
 }
 
+Result<Hash> PinOf(const Result<std::string>& pem) {
+  const auto identities = pem.ok() ? keys::ReadIdentities(pem.value()) : pem.status();
+  return identities.ok() ? Result<Hash>(identities->front().key_hash) : identities.status();
+}
+
 Status CheckCertificateOptions(const CertificateOptions& options) {
   for (const std::string& name : options.clients) {
     if (const Status status = keys::CheckNewName(name); !status.ok()) {
@@ -205,19 +210,31 @@ class CertificateIssuer {
     return Status::Ok();
   }
 
+  [[nodiscard]] bool AcceptsIssued(const api::FileClient& client) const {
+    const Result<Hash> pin = PinOf(ReadTextFile(PathOf(client.name + ".pem")));
+    return !client.certificates ||
+           (pin.ok() && std::ranges::count(*client.certificates, pin.value()) > 0);
+  }
+
   Status PlanClients() {
     std::set<std::string> names(options_.clients.begin(), options_.clients.end());
-    std::set<std::string> without_table = names;
     for (const Client& client : cluster_.clients) {
       const std::string& name = client.caller.name;
-      if (without_table.erase(name) == 0) {
-        if (!IsNodeName(name) && keys::CheckName(name).ok() && ReadIssued(name)) {
+      const bool is_issued = !IsNodeName(name) && keys::CheckName(name).ok() && ReadIssued(name);
+      // The certificate may have been withdrawn on purpose, so it is neither renewed nor pinned again.
+      const bool is_withdrawn = is_issued && !AcceptsIssued(client.caller);
+      if (!names.contains(name)) {
+        if (is_issued && !is_withdrawn) {
           names.insert(name);
         }
-      } else if (Status same = CheckSameRights(cluster_, client.caller, options_.role,
-                                               PrefixLines(options_.access));
-                 !same.ok()) {
-        return same;
+        continue;
+      }
+      CAIRN_RETURN_IF_ERROR(
+          CheckSameRights(cluster_, client.caller, options_.role, PrefixLines(options_.access)));
+      if (is_withdrawn) {
+        return Status::Usage("the certificate_sha256 of client " + Quoted(name) + " refuses " +
+                             PathOf(name + ".pem") +
+                             "; move that file and its key away, and run this again");
       }
     }
     for (const std::string& name : names) {
@@ -232,28 +249,18 @@ class CertificateIssuer {
   /// Adds the client's table if it has none, and pins a new key.
   Status PlanClientTable(const std::string& name, const IssuedCertificate& planned) {
     const bool is_new = planned.state == IssuedCertificate::State::kNew;
-    const Result<std::string> pem =
-        is_new ? created_.back().second : ReadTextFile(planned.certificate);
-    CAIRN_RETURN_IF_ERROR(pem.status());
-    const Result<std::vector<keys::CertificateIdentity>> issued = keys::ReadIdentities(pem.value());
-    CAIRN_RETURN_IF_ERROR(issued.status());
-    std::vector<Hash> pins = {issued->front().key_hash};
+    const Result<Hash> pin =
+        PinOf(is_new ? created_.back().second : ReadTextFile(planned.certificate));
+    CAIRN_RETURN_IF_ERROR(pin.status());
+    std::vector<Hash> pins = {pin.value()};
     const auto client = std::ranges::find(cluster_.clients, name,
                                           [](const Client& each) { return each.caller.name; });
     if (client == cluster_.clients.end()) {
-      editor_.Append("\n[[client]]\n" + TomlLine("name", name) +
-                     TomlLine("role", options_.role.empty() ? "writer" : options_.role) +
-                     PrefixLines(options_.access) + PinsLine(pins));
+      editor_.Append("\n" +
+                     FormatNewClient(name, options_.role, PrefixLines(options_.access), pins));
       return Status::Ok();
     }
     const std::optional<std::vector<Hash>>& old = client->caller.certificates;
-    // The certificate may have been withdrawn on purpose, so it is not pinned again.
-    if (!is_new && old && std::ranges::count(*old, pins.front()) == 0 &&
-        std::ranges::count(options_.clients, name) > 0) {
-      return Status::Usage("the certificate_sha256 of client " + Quoted(name) + " refuses " +
-                           planned.certificate +
-                           "; move that file and its key away, and run this again");
-    }
     // While the authority is being replaced, clients still use the certificates of the old one.
     if (!is_new || (result_.is_new_authority && cluster_.nodes.front().tls.enabled() && !old)) {
       return Status::Ok();

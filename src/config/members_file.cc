@@ -69,6 +69,10 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
   return shares_tls ? text : text + TlsLines(node.tls, file);
 }
 
+std::string PinsLine(const std::vector<Hash>& pins) {
+  return "certificate_sha256 = " + TomlList(PinsToHex(pins)) + "\n";
+}
+
 std::string ClientSection(const Client& client) {
   const api::FileClient& caller = client.caller;
   return "\n[[client]]\n" + TomlLine("name", caller.name) +
@@ -114,8 +118,10 @@ std::vector<std::string> PinsToHex(const std::vector<Hash>& pins) {
   return texts;
 }
 
-std::string PinsLine(const std::vector<Hash>& pins) {
-  return "certificate_sha256 = " + TomlList(PinsToHex(pins)) + "\n";
+std::string FormatNewClient(const std::string& name, const std::string& role,
+                            const std::string& lines, const std::vector<Hash>& pins) {
+  return "[[client]]\n" + TomlLine("name", name) +
+         TomlLine("role", role.empty() ? "writer" : role) + lines + PinsLine(pins);
 }
 
 std::string PrefixLines(api::FileClient caller) {

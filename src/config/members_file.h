@@ -40,8 +40,11 @@ namespace cairn::config {
 /// Returns the TOML line that sets `name` to this text.
 [[nodiscard]] std::string TomlLine(const std::string& name, std::string_view text);
 [[nodiscard]] std::vector<std::string> PinsToHex(const std::vector<Hash>& pins);
-/// Returns the TOML line that sets `certificate_sha256`.
-[[nodiscard]] std::string PinsLine(const std::vector<Hash>& pins);
+/// Returns a new [[client]] table, which accepts only the certificates with these `pins`. An empty
+/// `role` means a writer. `lines` are further settings.
+[[nodiscard]] std::string FormatNewClient(const std::string& name, const std::string& role,
+                                          const std::string& lines,
+                                          const std::vector<Hash>& pins = {});
 /// Returns a TOML line for each prefix list. Prefixes are sorted, so equal rights give equal text.
 [[nodiscard]] std::string PrefixLines(api::FileClient caller);
 /// Returns kUsage if `role` or `prefix_lines` is not empty and differs from what the client has.

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/keys/key_file.h"
+#include "config/members_file.h"
 #include "tests/unit/node/fixture.h"
 
 namespace cairn::attacks {
@@ -32,7 +33,9 @@ class Stage {
     EXPECT_TRUE(keys::SaveKeyFile(PathOf(name), keys).ok());
     std::ofstream(nodes_.cluster().path, std::ios::app)
         << "\n"
-        << config::FormatClientTable(name, keys.link.public_key, role) << rest << "\n";
+        << config::FormatNewClient(name, role,
+                                   config::TomlLine("key", keys.link.public_key.ToBase64()))
+        << rest << "\n";
     Reload();
   }
   void Reload() {

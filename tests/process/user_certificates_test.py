@@ -70,6 +70,20 @@ class UserCertificates(UserTest):
                           code=0 if expected else 2)
                 self.assertEqual(self.users()["ann"]["certificates"], expected or before)
 
+    def test_no_command_creates_a_client_that_accepts_a_strangers_certificate(self):
+        commands = ("keys new {} --add", "keys token --add {}", "keys certs {}", "keys new {}",
+                    "user add {}", "user add {} --with token", "user add {} --with certificate")
+        names = [f"client{number}" for number in range(len(commands))]
+        for name, command in zip(names, commands):
+            printed = self.must(*command.format(name).split()).text
+            if printed.startswith("[[client]]"):
+                with self.cluster.config.open("a") as file:
+                    file.write(f"\n{printed}")
+            self.make(f"strange-{name}", f"/CN={name}")
+        self.must("keys", "reload")
+        self.assertLessEqual(set(names), set(self.users()))
+        self.assert_puts(**{f"strange-{name}": UNKNOWN_CERTIFICATE for name in names})
+
     def test_the_generated_admin_accepts_only_the_certificate_that_cairn_issues_for_it(self):
         self.make("stranger", "/CN=admin")
         self.assert_puts(stranger=UNKNOWN_CERTIFICATE)
@@ -86,7 +100,7 @@ class UserCertificates(UserTest):
         shutil.copy(self.folder / "certs/admin.key", self.folder / "own-key.pem")
         self.assert_puts(stranger=UNKNOWN_CERTIFICATE, own=ACCEPTED)
         self.edit(self.users()["admin"]["certificates"][0], "0" * 64)
-        self.must("keys", "certs")
+        self.assertEqual(self.must("keys", "certs", "--renew", "--json").json["clients"], [])
         self.assertIn("refuses", self.must("keys", "certs", "admin", code=2).err)
 
     def test_any_name_works_and_only_with_the_pinned_key(self):

@@ -84,9 +84,9 @@ Result<std::string> AddToClusterFile(const KeysArgs& args, const std::string& se
 Status RunKeysNew(const KeysArgs& args, const Streams& streams) {
   CAIRN_RETURN_IF_ERROR(keys::CheckNewName(args.name));
   const keys::KeyFile keys = keys::NewKeyFile(args.name);
-  const std::string table = config::FormatClientTable(keys.name, keys.link.public_key,
-                                                      args.role.empty() ? "writer" : args.role) +
-                            config::PrefixLines(args.limits);
+  const std::string table = config::FormatNewClient(
+      keys.name, args.role,
+      config::TomlLine("key", keys.link.public_key.ToBase64()) + config::PrefixLines(args.limits));
   // With --add, the whole cluster file is checked instead.
   CAIRN_RETURN_IF_ERROR(args.add ? Status::Ok() : config::CheckClientTable(table));
   const std::string path = args.file.empty() ? args.name + ".key" : args.file;
