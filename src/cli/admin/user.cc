@@ -271,6 +271,13 @@ int ChangeRights(const Invocation& command, const UserArgs& args, bool grants) {
                   users.ok() ? Status::Usage("this client is in the cluster file; change it there")
                              : users.status());
   }
+  if (const api::Rights held = api::RightsOf(*user, users.value());
+      grants && args.role.empty() && !args.limits.prefixes.empty() &&
+      held.role == api::Role::kReader && !held.readable.empty()) {
+    return Reject(command, op,
+                  Status::Usage("this user only reads; pass --read-prefix instead, or add --role "
+                                "writer to let it write"));
+  }
   UserEdits added;
   PlanGrants(args.name, rights.value(), users.value(), &added);
   const Result<UserEdits> edits =
