@@ -63,6 +63,7 @@ class ChainCopier {
     Status status = base == nullptr ? Status::Ok() : LoadBase(base);
     status = status.ok() ? ReadAll() : status;
     status = status.ok() ? ValidateRestorePoint() : status;
+    status = status.ok() ? ValidateNodeKeys() : status;
     const Micros wall = options_.wall_clock();
     status =
         status.ok() ? chain::CheckClock(wall, last_read_->slot(), last_read_->header.time) : status;
@@ -245,6 +246,19 @@ class ChainCopier {
     if (const auto after = SignersAfter(signers_, block.slot(), list->value); after.ok()) {
       signers_ = after.value();
     }
+  }
+
+  /// A node's key has an admin's rights, and may have been retired because it was stolen.
+  [[nodiscard]] Status ValidateNodeKeys() const {
+    for (const Member& node : options_.nodes) {
+      if (machine().members().IsRetiredKey(node.address.key)) {
+        return Status::Usage(fmt::format(
+            "the cluster file has a key of node {0} that the chain has retired. Name the current "
+            "file with --config, or replace that key with `cairn keys new node{0} --add`.",
+            node.id));
+      }
+    }
+    return Status::Ok();
   }
 
   [[nodiscard]] Status ValidateRestorePoint() const {

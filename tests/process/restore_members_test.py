@@ -60,3 +60,24 @@ class RestoreMembers(ProcessTest):
         cluster.settle()
         cluster.stop()
         cluster.verify_all()
+
+    def test_an_outdated_file_does_not_bring_back_a_retired_key(self):
+        cluster = self.make_cluster(3)
+        self.ok(cluster, "keys", "init")
+        cluster.form()
+        outdated = cluster.copy_of_file()
+        cluster.remove(3)
+        backup, out = cluster.directory / "backup", cluster.directory / "new"
+        self.ok(cluster, "backup", backup)
+        cluster.kill()
+        commands = (("restore", backup),
+                    ("recover", cluster[1].data, "--cluster-name", cluster.name))
+        for words in commands:
+            done = cluster.cairn(*words, "--out", out, "--config", outdated)
+            self.assertEqual(done.code, 2, done)
+            self.assertIn("cairn keys new node3 --add", done.err)
+            self.assertFalse(out.exists())
+        self.ok(cluster, "keys", "new", "node3", "--add", "--config", outdated,
+                "--out", cluster.directory / "new.key")
+        for words in commands:
+            self.ok(cluster, *words, "--out", out / words[0], "--config", outdated)
