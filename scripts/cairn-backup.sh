@@ -39,19 +39,27 @@ for file in "$root"/current/*.cairn; do
   last=$file
 done
 
+# Exit code 8 leaves a backup that may lack the last writes. It is kept, because it may be the last
+# one that this cluster gives.
+outcome=0
+
 continue_series() {
   code=0
   { errors=$(cairn backup "$root/current/$now.cairn" --after "$last" "$@" 2>&1 >&3) || code=$?; } 3>&1
   # Exit code 3 is routine: the cluster has pruned blocks that the series lacks.
   [ "$code" = 3 ] || [ -z "$errors" ] || printf '%s\n' "$errors" >&2
-  [ "$code" = 0 ] || return "$code"
+  case $code in
+    0 | 8) outcome=$code ;;
+    *) return "$code" ;;
+  esac
   cairn backup verify "$root"/current/*.cairn "$@"
 }
 
 begin_series() {
   rm -rf "$root/unverified"
   mkdir "$root/unverified"
-  cairn backup "$root/unverified/$now.cairn" "$@"
+  cairn backup "$root/unverified/$now.cairn" "$@" || outcome=$?
+  [ "$outcome" = 0 ] || [ "$outcome" = 8 ] || exit "$outcome"
   cairn backup verify "$root/unverified/$now.cairn" "$@"
   [ -z "$began" ] || mv -T "$root/current" "$root/$began"
   mv -T "$root/unverified" "$root/current"
@@ -91,4 +99,5 @@ if [ "${began%%T*}" = "${now%%T*}" ] && expr "$now.cairn" \> "${last##*/}" >/dev
 else
   begin_series "$@"
 fi
+[ "$outcome" = 0 ] || exit "$outcome"
 rotate

@@ -198,3 +198,18 @@ class BackupTimer(ProcessTest):
         self.install("cairn", real)
         self.service(CAIRN_BACKUP_KEEP=2)
         self.assertCountEqual(self.series(), kept + ["current"])
+
+    def test_a_partly_done_backup_survives_the_next_failure(self):
+        self.cluster.form()
+        self.cluster.put("k", "1")
+        (self.bin / "cairn").unlink()
+        self.install("cairn", f'{shlex.quote(str(PROGRAM))} "$@" || exit\n'
+                              '[ "$2" = verify ] || exit 8')
+        for files in (1, 2):
+            self.service(8)
+            self.assertEqual(self.series(), {"current": files})
+            self.cluster.put("k", "2")
+        self.cluster.kill()
+        self.set_day("2026-05-02")
+        self.service(4, CAIRN_TIMEOUT=0.2)
+        self.assertEqual(self.series(), {"current": 2})
