@@ -33,8 +33,8 @@ TEST(KeysVerbTest, ANewKeyComesWithItsTable) {
   EXPECT_EQ(code, 0);
   const auto keys = keys::LoadKeyFile(path);
   ASSERT_TRUE(keys.ok());
-  EXPECT_NE(text.find("[[client]]\nname = \"bill\"\nkey = \"" + keys->link.public_key.ToBase64() +
-                      "\"\nrole = \"reader\"\n"),
+  EXPECT_NE(text.find("[[client]]\nname = \"bill\"\nrole = \"reader\"\nkey = \"" +
+                      keys->link.public_key.ToBase64() + "\"\ncertificate_sha256 = []\n"),
             std::string::npos)
       << text;
   EXPECT_NE(RunKeys({"show", path}).second.find(keys->link.public_key.ToBase64()),
