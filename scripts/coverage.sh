@@ -23,7 +23,7 @@ cmake --build "$build" --target cairn cairn_library all_tests || fail_build "the
 rm -rf "$build"/{profiles,html}
 mkdir "$build/profiles"
 code=0
-ctest --test-dir "$build" --label-regex "^(${labels// /|})\$" --parallel $(($(nproc) + 2)) \
+ctest --test-dir "$build" --label-regex "^(${labels// /|})\$" --parallel $(($(nproc) + 4)) \
   --no-label-summary --output-junit "$cairn_root/$build/results.xml" || code=1
 
 llvm-profdata merge --sparse "$build"/profiles/*.profraw -o "$build/merged.profdata"

@@ -2,7 +2,10 @@
 # and ctest starts the longest first. schedule.txt has the durations and the exceptions.
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-set(python ${Python3_EXECUTABLE} -B)
+# A version manager's shim takes longer to start than the interpreter behind it.
+execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable, end='')"
+                OUTPUT_VARIABLE python)
+list(APPEND python -B)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS schedule.txt)
 file(STRINGS schedule.txt rows REGEX "^[^#]")
@@ -42,7 +45,7 @@ function(schedule name labels)
   endif()
   set(timeout 900)
   if(labels STREQUAL "heavy")
-    set(timeout 2700)  # Four of these jobs share two processors.
+    set(timeout 3600)  # Six of these jobs share two processors.
   endif()
   # Plain ctest runs only what a plain build provides. The other jobs need `ctest -C all`.
   if(NOT labels MATCHES "^(quick|full|heavy|soak)$")

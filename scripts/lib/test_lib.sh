@@ -44,9 +44,9 @@ run_tests() {
   prepare_tests "$@" || compiled=no
   printf '\n== Running the tests, longest first\n'
   rm -f "$results"
-  # Process tests often wait, so two more jobs run than there are processors. The report reads the
+  # Process tests often wait, so four more jobs run than there are processors. The report reads the
   # counts at the end of each job's output.
-  ctest --test-dir build -C all --label-regex "^(${labels// /|})\$" --parallel $(($(nproc) + 2)) \
+  ctest --test-dir build -C all --label-regex "^(${labels// /|})\$" --parallel $(($(nproc) + 4)) \
     --no-tests=error --no-label-summary --output-on-failure --output-junit "$results" \
     --test-output-size-passed 300000 --test-output-truncation head || code=1
   [[ -f $results ]] && scripts/test_report.py "$results" || code=1

@@ -53,7 +53,7 @@ class NotServed(AssertionError):
 def wait_until(what, condition, patience=PATIENCE):
     """Returns the first true value of `condition`, or fails with `what` as its message. A condition
     that raises NotServed is polled again."""
-    deadline = time.monotonic() + patience
+    start = time.monotonic()
     while True:
         reason = ""
         try:
@@ -61,9 +61,11 @@ def wait_until(what, condition, patience=PATIENCE):
                 return value
         except NotServed as error:
             reason = f"\n{error}"
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - start
+        if waited > patience:
             raise AssertionError(f"waited {patience} s in vain: {what}{reason}")
-        time.sleep(0.01)
+        # Many conditions start a process, so a long wait must not take a processor.
+        time.sleep(min(0.01 + waited / 4, 0.2))
 
 
 class Done:
