@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <future>
+#include <optional>
+#include <set>
 
 #include "api/operation.h"
 #include "api/user_format.h"
@@ -129,6 +131,7 @@ class ChainCopier {
     for (const BlockPtr& block : directories_->base().blocks()) {
       RecordSignerList(*block);
       last_kept_ = last_read_ = block;
+      RecordMembers(*block);
     }
     result_.base = last_kept_->slot();
     RecordWrites(last_kept_);
@@ -181,6 +184,7 @@ class ChainCopier {
       }
       for (const BlockPtr& block : batch.value()) {
         RecordWrites(block);
+        RecordMembers(*block);
       }
       last_read_ = batch->back();
       options_.progress(last_read_->slot(), bytes);
@@ -226,6 +230,16 @@ class ChainCopier {
     }
   }
 
+  /// Requires: if the block is kept, it has been applied.
+  void RecordMembers(const Block& block) {
+    if (chain::FindSkipTarget(block)) {
+      closing_slots_.insert(block.slot());
+    }
+    if (block.slot() > last_kept_->slot() && ChangesMembers(block)) {
+      members_in_dropped_ = MembersAfter(members_in_dropped_.value_or(machine().members()), block);
+    }
+  }
+
   void RecordSigners(const Block& block) {
     if (machine().signers().last_slot == block.slot()) {
       RecordSignerList(block);
@@ -248,17 +262,27 @@ class ChainCopier {
     }
   }
 
-  /// A node's key has an admin's rights, and may have been retired because it was stolen.
+  /// A node's key has an admin's rights, and may have been retired because it was stolen. A key
+  /// that only a restore to other nodes has replaced may come back.
   [[nodiscard]] Status ValidateNodeKeys() const {
+    Members members = members_in_dropped_.value_or(machine().members());
+    std::erase_if(members.former, [this](const FormerMember& former) {
+      return closing_slots_.contains(former.end_slot);
+    });
+    std::vector<NodeId> nodes;
     for (const Member& node : options_.nodes) {
-      if (machine().members().IsRetiredKey(node.address.key)) {
-        return Status::Usage(fmt::format(
-            "the cluster file has a key of node {0} that the chain has retired. Name the current "
-            "file with --config, or replace that key with `cairn keys new node{0} --add`.",
-            node.id));
+      if (members.IsRetiredKey(node.address.key)) {
+        nodes.push_back(node.id);
       }
     }
-    return Status::Ok();
+    return nodes.empty()
+               ? Status::Ok()
+               : Status::Usage(fmt::format(
+                     "the chain has retired the key that the cluster file has for {}. Name a "
+                     "current "
+                     "file with --config. Or run `cairn keys new nodeN --add --config FILE` for "
+                     "each such node, and install its new key as keys/nodeN.key.",
+                     text::NodesText(nodes)));
   }
 
   [[nodiscard]] Status ValidateRestorePoint() const {
@@ -310,6 +334,8 @@ class ChainCopier {
   Revision dropped_writes_ = 0;   // Each used at most one revision.
   SignerList signers_;            // As of the last RecordSignerList.
   DroppedUserChanges dropped_user_changes_;
+  std::optional<Members> members_in_dropped_;  // After the last dropped block that changes them.
+  std::set<Slot> closing_slots_;
   NewCluster result_;
 };
 

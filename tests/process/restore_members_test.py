@@ -66,18 +66,34 @@ class RestoreMembers(ProcessTest):
         self.ok(cluster, "keys", "init")
         cluster.form()
         outdated = cluster.copy_of_file()
+        before = cluster.put("k", "1")["slot"]
         cluster.remove(3)
         backup, out = cluster.directory / "backup", cluster.directory / "new"
         self.ok(cluster, "backup", backup)
         cluster.kill()
-        commands = (("restore", backup),
+        commands = (("restore", backup), ("restore", backup, "--at", str(before)),
                     ("recover", cluster[1].data, "--cluster-name", cluster.name))
         for words in commands:
             done = cluster.cairn(*words, "--out", out, "--config", outdated)
             self.assertEqual(done.code, 2, done)
-            self.assertIn("cairn keys new node3 --add", done.err)
+            self.assertIn("has for node 3", done.err)
             self.assertFalse(out.exists())
         self.ok(cluster, "keys", "new", "node3", "--add", "--config", outdated,
                 "--out", cluster.directory / "new.key")
-        for words in commands:
-            self.ok(cluster, *words, "--out", out / words[0], "--config", outdated)
+        for number, words in enumerate(commands):
+            self.ok(cluster, *words, "--out", out / str(number), "--config", outdated)
+
+    def test_a_cluster_returns_from_a_spare_node_with_its_own_keys(self):
+        original, spare = self.make_cluster(3), self.make_cluster(1)
+        for cluster in (original, spare):
+            self.ok(cluster, "keys", "init")
+        original.form().put("k", "1")
+        trust = []
+        for source, target in ((original, spare), (spare, original)):
+            backup = source.directory / "backup"
+            self.ok(source, "backup", backup, *trust)
+            source.kill()
+            made = self.start_from(target, "restore", backup, *trust)
+            trust += ["--accept-recovery", made["accept_recovery"]]
+            self.assertEqual(target.get("k"), b"1")
+            self.ok(target, "prune", "--yes")

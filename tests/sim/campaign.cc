@@ -96,7 +96,7 @@ bool Settles(World& world, const Clients& clients) {
 }
 
 /// The chain names a newcomer's key before it readmits it. A twin from a lost era takes that key
-/// along when it stops, and the cluster bears no further loss until it has named the voter's again.
+/// along when it stops, so the cluster tolerates no further loss until it names the voter's again.
 bool RegainsKeys(World& world) {
   const auto has_own_keys = [&](NodeId id) {
     if (!world.Up(id)) {
