@@ -210,31 +210,48 @@ class CertificateIssuer {
     return Status::Ok();
   }
 
-  [[nodiscard]] bool AcceptsIssued(const api::FileClient& client) const {
-    const Result<Hash> pin = PinOf(ReadTextFile(PathOf(client.name + ".pem")));
-    return !client.certificates ||
-           (pin.ok() && std::ranges::count(*client.certificates, pin.value()) > 0);
+  [[nodiscard]] const Client* FindClient(const std::string& name) const {
+    const auto client = std::ranges::find(cluster_.clients, name,
+                                          [](const Client& each) { return each.caller.name; });
+    return client == cluster_.clients.end() ? nullptr : &*client;
+  }
+
+  /// Returns true if the file trusts this authority, but refuses the certificate that it has issued
+  /// for the name. That may be on purpose, so the certificate is neither renewed nor pinned again.
+  [[nodiscard]] bool IsWithdrawn(const std::string& name) const {
+    if (cluster_.nodes.front().tls.client_ca.empty() || !ReadIssued(name)) {
+      return false;
+    }
+    const Client* const client = FindClient(name);
+    if (client == nullptr || !client->caller.certificates) {
+      return client == nullptr;
+    }
+    const Result<Hash> pin = PinOf(ReadTextFile(PathOf(name + ".pem")));
+    return !pin.ok() || std::ranges::count(*client->caller.certificates, pin.value()) == 0;
   }
 
   Status PlanClients() {
     std::set<std::string> names(options_.clients.begin(), options_.clients.end());
+    for (const std::string& name : names) {
+      if (const Client* const client = FindClient(name)) {
+        CAIRN_RETURN_IF_ERROR(
+            CheckSameRights(cluster_, client->caller, options_.role, PrefixLines(options_.access)));
+      }
+      if (IsWithdrawn(name)) {
+        return Status::Usage("the cluster file refuses " + PathOf(name + ".pem") +
+                             "; move that file and its key away, and run this again");
+      }
+    }
     for (const Client& client : cluster_.clients) {
       const std::string& name = client.caller.name;
-      const bool is_issued = !IsNodeName(name) && keys::CheckName(name).ok() && ReadIssued(name);
-      // The certificate may have been withdrawn on purpose, so it is neither renewed nor pinned again.
-      const bool is_withdrawn = is_issued && !AcceptsIssued(client.caller);
-      if (!names.contains(name)) {
-        if (is_issued && !is_withdrawn) {
-          names.insert(name);
-        }
+      if (IsNodeName(name) || !keys::CheckName(name).ok() || !ReadIssued(name)) {
         continue;
       }
-      CAIRN_RETURN_IF_ERROR(
-          CheckSameRights(cluster_, client.caller, options_.role, PrefixLines(options_.access)));
-      if (is_withdrawn) {
-        return Status::Usage("the certificate_sha256 of client " + Quoted(name) + " refuses " +
-                             PathOf(name + ".pem") +
-                             "; move that file and its key away, and run this again");
+      if (IsWithdrawn(name)) {
+        result_.clients[name] = {PathOf(name + ".pem"), PathOf(name + ".key"),
+                                 IssuedCertificate::State::kWithdrawn};
+      } else {
+        names.insert(name);
       }
     }
     for (const std::string& name : names) {
@@ -253,9 +270,8 @@ class CertificateIssuer {
         PinOf(is_new ? created_.back().second : ReadTextFile(planned.certificate));
     CAIRN_RETURN_IF_ERROR(pin.status());
     std::vector<Hash> pins = {pin.value()};
-    const auto client = std::ranges::find(cluster_.clients, name,
-                                          [](const Client& each) { return each.caller.name; });
-    if (client == cluster_.clients.end()) {
+    const Client* const client = FindClient(name);
+    if (client == nullptr) {
       editor_.Append("\n" +
                      FormatNewClient(name, options_.role, PrefixLines(options_.access), pins));
       return Status::Ok();

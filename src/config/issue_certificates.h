@@ -32,7 +32,8 @@ struct IssuedCertificate {
     kNew,
     kRenewed,
     kKept,
-    kExternal,  ///< Issued by another authority and left alone. `expires_at` is 0.
+    kExternal,   ///< Issued by another authority and left alone. `expires_at` is 0.
+    kWithdrawn,  ///< The client's pins refuse it, so it is left alone. `expires_at` is 0.
   };
   std::string certificate;
   std::string key;

@@ -100,7 +100,12 @@ class UserCertificates(UserTest):
         shutil.copy(self.folder / "certs/admin.key", self.folder / "own-key.pem")
         self.assert_puts(stranger=UNKNOWN_CERTIFICATE, own=ACCEPTED)
         self.edit(self.users()["admin"]["certificates"][0], "0" * 64)
-        self.assertEqual(self.must("keys", "certs", "--renew", "--json").json["clients"], [])
+        report = self.must("keys", "certs", "--renew", "--json").json
+        self.assertEqual([client["state"] for client in report["clients"]], ["withdrawn"])
+        without_table = self.cluster.config.read_text()
+        self.must("keys", "certs", "former")
+        self.cluster.config.write_text(without_table)
+        self.assertIn("refuses", self.must("keys", "certs", "former", code=2).err)
         self.assertIn("refuses", self.must("keys", "certs", "admin", code=2).err)
 
     def test_any_name_works_and_only_with_the_pinned_key(self):

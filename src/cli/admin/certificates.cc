@@ -30,6 +30,8 @@ std::string CertificateStateName(const IssuedCertificate& issued) {
       return "renewed";
     case IssuedCertificate::State::kKept:
       return "kept";
+    case IssuedCertificate::State::kWithdrawn:
+      return "withdrawn";
     case IssuedCertificate::State::kExternal:
       break;
   }
@@ -99,6 +101,10 @@ std::string CertificateLines(const IssuedCertificate& issued, const std::string&
   if (issued.state == IssuedCertificate::State::kExternal) {
     return issued.certificate + "\n  stays the certificate of " + owner +
            ": clients need its authority, not ca.pem, to trust that node\n";
+  }
+  if (issued.state == IssuedCertificate::State::kWithdrawn) {
+    return issued.certificate + "\n  not renewed: the certificate_sha256 of " + owner +
+           " refuses it\n";
   }
   return issued.certificate + " and .key\n  " + CertificateStateName(issued) + ", valid until " +
          text::TimeText(ExpiryOf(issued)).substr(0, kDateLength) + ": only for " + owner + "\n";
