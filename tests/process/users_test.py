@@ -118,9 +118,10 @@ class UserCommands(UserTest):
         self.must("get", "other", "--key", "remote.key")
         self.assertFalse((self.folder / "elsewhere.key").exists())
         self.must("user", "list", "user2", "--key", "user0.key", code=DENIED)
-        for reader in ("user1", "user4", "user5", "user8"):
+        self.must("user", "revoke", "user7", "--read-prefix", "b/")
+        for reader in ("user1", "user4", "user5", "user6", "user7", "user8"):
             refused = self.must("user", "grant", reader, "--prefix", "c/", code=USAGE)
-            self.assertIn("--read-prefix", refused.err)
+            self.assertIn("--role writer", refused.err)
             self.must("user", "grant", reader, "--prefix", "c/", "--role", "writer")
             self.must("user", "grant", reader, "--prefix", "d/")
             self.must("put", "d/new", "1", "--key", f"{reader}.key")

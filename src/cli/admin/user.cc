@@ -271,12 +271,11 @@ int ChangeRights(const Invocation& command, const UserArgs& args, bool grants) {
                   users.ok() ? Status::Usage("this client is in the cluster file; change it there")
                              : users.status());
   }
-  if (const api::Rights held = api::RightsOf(*user, users.value());
-      grants && args.role.empty() && !args.limits.prefixes.empty() &&
-      held.role == api::Role::kReader && !held.readable.empty()) {
-    return Reject(command, op,
-                  Status::Usage("this user only reads; pass --read-prefix instead, or add --role "
-                                "writer to let it write"));
+  if (grants && args.role.empty() && !args.limits.prefixes.empty() &&
+      api::RightsOf(*user, users.value()).writable.empty()) {
+    return Reject(
+        command, op,
+        Status::Usage("this user is not a writer; add --role writer or --role reader to --prefix"));
   }
   UserEdits added;
   PlanGrants(args.name, rights.value(), users.value(), &added);
