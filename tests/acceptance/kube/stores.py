@@ -28,9 +28,9 @@ class SecuredCluster(Cluster):
     def urls(self):
         return ",".join(f"https://{self.host}:{self.etcd_port(node_id)}" for node_id in self.nodes)
 
-    def flags(self):
+    def flags(self, urls=None):
         return [
-            f"--etcd-servers={self.urls()}",
+            f"--etcd-servers={urls or self.urls()}",
             f"--etcd-cafile={self.certs}/ca.pem",
             f"--etcd-certfile={self.certs}/{CLIENT}.pem",
             f"--etcd-keyfile={self.certs}/{CLIENT}.key",
@@ -95,11 +95,20 @@ class SecuredCluster(Cluster):
 
 
 class Etcd:
-    """One member without TLS."""
+    """One member. It has TLS only if it takes over the certificates of the cluster `replaces`."""
 
-    def __init__(self, program, folder):
-        self._program, self._folder, self._ports = program, folder, Ports(2)
-        self._url, self._peer = (f"http://127.0.0.1:{port}" for port in self._ports)
+    def __init__(self, program, folder, replaces=None):
+        self._program, self._folder, self._ports = program, folder, Ports(3)
+        self._url, self._peer, self._metrics = (f"http://127.0.0.1:{port}" for port in self._ports)
+        self._replaces, self._tls = replaces, []
+        if replaces:
+            self._url = self._url.replace("http:", "https:")
+            self._tls = [
+                "--client-cert-auth",
+                f"--trusted-ca-file={replaces.certs}/ca.pem",
+                f"--cert-file={replaces.certs}/node1.pem",
+                f"--key-file={replaces.certs}/node1.key",
+            ]
         self._member = [
             "--name=one",
             f"--data-dir={folder}/data",
@@ -110,6 +119,8 @@ class Etcd:
         folder.mkdir()
 
     def flags(self):
+        if self._replaces:
+            return self._replaces.flags(self._url)
         return [f"--etcd-servers={self._url}"]
 
     def start(self):
@@ -118,6 +129,8 @@ class Etcd:
                 [
                     self._program,
                     *self._member,
+                    *self._tls,
+                    f"--listen-metrics-urls={self._metrics}",
                     f"--listen-peer-urls={self._peer}",
                     f"--listen-client-urls={self._url}",
                     f"--advertise-client-urls={self._url}",
@@ -132,7 +145,7 @@ class Etcd:
     def _is_healthy(self):
         assert self._process.poll() is None, (self._folder / "etcd.log").read_text()[-2000:]
         try:
-            with urllib.request.urlopen(f"{self._url}/health", timeout=5) as reply:
+            with urllib.request.urlopen(f"{self._metrics}/health", timeout=5) as reply:
                 return reply.status == 200
         except OSError:
             return False

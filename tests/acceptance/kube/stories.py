@@ -285,7 +285,7 @@ def migration(stage):
     saved = cluster.etcdctl("backup", "snapshot", "save", stage.folder / "cairn.db")
     assert saved.returncode == 0, saved
     cluster.kill()
-    etcd = stage.closing(Etcd(stage.etcd, stage.folder / "second"))
+    etcd = stage.closing(Etcd(stage.etcd, stage.folder / "second", replaces=cluster))
     etcd.restore(stage.folder / "cairn.db")
     etcd.start()
     server.start(etcd)
