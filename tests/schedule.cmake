@@ -102,6 +102,7 @@ schedule_seeds(9003089 1)  # A terminated leader stops late, while a lease runs.
 schedule_seeds(11000736 1)  # An outdated leader passes on a write that an older release has sealed.
 schedule_seeds(47597361110891 1)  # A restarted follower asks a stalled leader for the ages of leases.
 schedule_seeds(139002683 1)  # The chain names the key of a twin, which then stops.
+schedule_seeds(35529239574810 1)  # A node goes back to 0.7.0 while the cluster forms at version 6.
 schedule(check.situations full COMMAND ${python} tests/sim/check_situations.py ${seed_reports}
          PROPERTIES FIXTURES_REQUIRED seed_reports)
 schedule(sim.seeds/401 quick COMMAND cairn-sim --from 401 --count 50)

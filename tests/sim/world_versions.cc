@@ -76,6 +76,10 @@ void World::CheckGate(NodeId id, std::span<const BlockPtr> blocks) {
         Fail("V4: node " + std::to_string(id) + " raises the cluster version, and node " +
              std::to_string(other) + " has not said that it speaks it");
       }
+      // The node has gone back since its last heartbeat, and the cluster can't form without it.
+      if (forms && SupportedBy(release(other)) < version) {
+        At(now_ + 300'000, [this, other] { Install(other, Release::kPresent, 0); });
+      }
     }
     situations_.Note(forms                                 ? Situation::kFormedAboveVersion1
                      : node.disk.version() > kFirstVersion ? Situation::kSecondVersionRaised
