@@ -115,13 +115,30 @@ class PutWithLease(ProcessTest):
         self.assertIsNone(lease_after(""))
 
 
-class RecoveryOverHttp(ProcessTest):
+class _EventsCase(ProcessTest):
     def events(self, port):
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)
         self.addCleanup(connection.close)
         connection.request("GET", "/events")
         return (json.loads(line[6:]) for line in connection.getresponse() if line.strip())
 
+
+class OrderOfEvents(_EventsCase):
+    def test_a_decision_precedes_its_reply_if_the_leaders_sync_ends_last(self) -> None:
+        cluster = self.make_steady_cluster(3, http=True).form()
+        port = cluster.http_port(json.loads(ask(cluster.http_port(1), "/status")[1])["leader"])
+        trace = (each for event in self.events(port) for each in event["trace"])
+        next(trace)
+        # After a longer sync, a heartbeat would leave before the reply.
+        self.assertEqual(ask(port, "/fault?do=slowDisk&ms=2", "POST", b"")[0], 200)
+        for _ in range(10):
+            slot = json.loads(ask(port, "/put?key=a", "POST", b"1")[1])["slot"]
+            verbs = (each["verb"] for each in trace if each.get("slot", 0) >= slot)
+            self.assertEqual(next(verb for verb in verbs if verb in ("decided", "reply")),
+                             "decided")
+
+
+class RecoveryOverHttp(_EventsCase):
     def start_dev(self, cluster):
         """Returns the port of the page."""
         done = run_cairn("dev", str(cluster.directory), "--background", "--json")
@@ -153,19 +170,6 @@ class RecoveryOverHttp(ProcessTest):
         later = cluster.cairn("put", "later", "1", "--json").json["slot"]
         self.assertEqual(cluster.cairn("dev", "kill", "1").code, 0)
         self.assertGreaterEqual(json.loads(ask(page, "/disk?node=1")[1])["tip"], later)
-
-    def test_a_decision_precedes_its_reply_if_the_leaders_sync_ends_last(self) -> None:
-        cluster = self.make_steady_cluster(3, http=True).form()
-        port = cluster.http_port(json.loads(ask(cluster.http_port(1), "/status")[1])["leader"])
-        trace = (each for event in self.events(port) for each in event["trace"])
-        next(trace)
-        # After a longer sync, a heartbeat would leave before the reply.
-        self.assertEqual(ask(port, "/fault?do=slowDisk&ms=2", "POST", b"")[0], 200)
-        for _ in range(10):
-            slot = json.loads(ask(port, "/put?key=a", "POST", b"1")[1])["slot"]
-            verbs = (each["verb"] for each in trace if each.get("slot", 0) >= slot)
-            self.assertEqual(next(verb for verb in verbs if verb in ("decided", "reply")),
-                             "decided")
 
     def test_with_keys_a_disk_needs_a_token(self):
         cluster = self.make_cluster(1, http=True)
