@@ -182,8 +182,13 @@ class Upgrade(ProcessTest):
 
 class StoredUsers(ProcessTest):
     def test_the_credentials_rights_and_names_of_version_6_stay(self):
+        for name in ("version-6", "0.8.0"):
+            with self.subTest(name):
+                self.check(SAMPLES / f"clusters/{name}.tar.xz")
+
+    def check(self, archive):
         cluster = self.make_cluster(3, name="upgrade", etcd=True)
-        secrets = unpack(SAMPLES / "clusters/version-6.tar.xz", cluster)["secrets"]
+        secrets = unpack(archive, cluster)["secrets"]
         cluster.config.write_text(cluster.config.read_text().replace(
             "id = 1\n", f"id = 1\netcd_port = {cluster.etcd_port(1)}\n"))
         shutil.rmtree(cluster[1].data / "state")  # Node 1 loads the base, and replays the blocks.

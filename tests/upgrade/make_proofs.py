@@ -225,6 +225,17 @@ def audit(proofs):
                          "audit-head.proof", "--after", "audit-2.proof")
 
 
+def users(proofs):
+    """Only an admin's receipt shows a change of users. A user's key is the author of its writes."""
+    key = ("--key", proofs.cluster.directory / "billing.key")
+    added = ok(proofs.cluster, "user", "add", "billing", "--prefix", "billing/", "--out", key[1],
+               "--json").json
+    proofs.save("user-added", "receipt", str(added["slot"]), "-o")
+    proofs.save("user-added-hash-only", "receipt", str(added["slot"]), "--hash-only", "-o")
+    proofs.save("user-put", "put", "billing/1", "paid", *key, "--receipt")
+    proofs.save("user-prefix", "get", "billing/", "--prefix", *key, "--proof")
+
+
 def prune(cluster):
     base = ok(cluster, "prune", "--yes", "--json").json["base"]
     wait_until("all nodes have pruned",
@@ -360,7 +371,7 @@ def from_a_cluster_with_keys(cluster, folder, recorded):
     cluster.server_words = ()
     proofs.save_stage("formed")
     steady_leader(cluster)
-    for step in (receipts, entries, changes, heads, audit, pruning, members):
+    for step in (receipts, entries, changes, heads, audit, users, pruning, members):
         step(proofs)
     proofs.save_new_operations()
     proofs.record_verdicts()
