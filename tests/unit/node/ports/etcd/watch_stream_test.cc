@@ -187,7 +187,7 @@ class WatchStreamTest : public ::testing::Test {
 
   /// The condition runs on the port's thread.
   void Await(const std::function<bool()>& is_so) {
-    const Micros broken = system::MonotonicNow() + 60 * kSecond;
+    const Micros broken = system::MonotonicNow() + 300 * kSecond;  // TSan is slow.
     for (bool done = false; !done; ::poll(nullptr, 0, 1)) {
       OnLoop([&] { done = is_so(); });
       ASSERT_TRUE(done || system::MonotonicNow() < broken);
