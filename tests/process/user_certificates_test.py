@@ -100,7 +100,8 @@ class UserCertificates(UserTest):
         shutil.copy(self.folder / "certs/admin.key", self.folder / "own-key.pem")
         self.assert_puts(stranger=UNKNOWN_CERTIFICATE, own=ACCEPTED)
         self.edit(self.users()["admin"]["certificates"][0], "0" * 64)
-        report = self.must("keys", "certs", "--renew", "--json").json
+        report = self.must("keys", "certs", "--renew", "--json", code=8).json
+        self.must("keys", "certs")
         self.assertEqual([client["state"] for client in report["clients"]], ["withdrawn"])
         without_table = self.cluster.config.read_text()
         self.must("keys", "certs", "former")

@@ -2,6 +2,7 @@
 #include <memory>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "base/common/return_if_error.h"
 #include "base/text/json.h"
@@ -152,17 +153,36 @@ std::string CertificateAdvice(const config::Cluster& cluster, const CertificateA
          ShellOption("--key", client.key) + " endpoint status\n";
 }
 
-Status MakeCertificates(const CertificateArgs& args, const Streams& streams) {
+/// Names the certificates that --renew has left out, or returns "".
+std::string DescribeUnrenewed(const config::IssueResult& issued) {
+  std::vector<std::string> paths;
+  for (const auto& [name, cert] : issued.clients) {
+    if (cert.state == IssuedCertificate::State::kWithdrawn) {
+      paths.push_back(cert.certificate);
+    }
+  }
+  return paths.empty()
+             ? ""
+             : "did not renew " + text::JoinWords(paths) +
+                   ", which the cluster file refuses; move each such file and its key away";
+}
+
+/// Returns the exit code.
+Result<int> MakeCertificates(const CertificateArgs& args, const Streams& streams) {
   const Result<std::string> file = config::FindClusterFile(args.config);
   CAIRN_RETURN_IF_ERROR(file.status());
   const Result<config::IssueResult> issued = config::IssueCertificates(file.value(), args.options);
   CAIRN_RETURN_IF_ERROR(issued.status());
   const Result<config::Cluster> cluster = config::LoadClusterToGiveKeys(file.value());
   CAIRN_RETURN_IF_ERROR(cluster.status());
-  *streams.out << (args.json ? text::Dump(CertificatesJson(cluster.value(), issued.value())) + "\n"
-                             : CertificatesText(cluster.value(), issued.value()) +
-                                   CertificateAdvice(cluster.value(), args, issued.value()));
-  return Status::Ok();
+  const std::string undone = args.options.renew ? DescribeUnrenewed(issued.value()) : "";
+  if (args.json) {
+    return FinishJob(streams, "keys certs", undone,
+                     CertificatesJson(cluster.value(), issued.value()));
+  }
+  *streams.out << CertificatesText(cluster.value(), issued.value())
+               << CertificateAdvice(cluster.value(), args, issued.value());
+  return FinishJob(streams, "keys certs", undone);
 }
 
 }  // namespace
@@ -205,9 +225,9 @@ void AddCertificates(CLI::App* keys, int* exit_code, const Streams& streams) {
                 "renew all certificates, not only those in the last third of their lifetime");
   app->add_flag("--json", args->json, "print JSON");
   app->callback([=] {
-    const Status status = MakeCertificates(*args, streams);
-    *exit_code = status.ok() ? FinishOutput(streams, Code::kOk)
-                             : ReportError(streams, args->json, "keys certs", status);
+    const Result<int> code = MakeCertificates(*args, streams);
+    *exit_code =
+        code.ok() ? code.value() : ReportError(streams, args->json, "keys certs", code.status());
   });
 }
 
