@@ -58,6 +58,7 @@ continue_series() {
 begin_series() {
   rm -rf "$root/unverified"
   mkdir "$root/unverified"
+  outcome=0
   cairn backup "$root/unverified/$now.cairn" "$@" || outcome=$?
   [ "$outcome" = 0 ] || [ "$outcome" = 8 ] || exit "$outcome"
   cairn backup verify "$root/unverified/$now.cairn" "$@"

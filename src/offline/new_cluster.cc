@@ -279,9 +279,8 @@ class ChainCopier {
                ? Status::Ok()
                : Status::Usage(fmt::format(
                      "the chain has retired the key that the cluster file has for {}. Name a "
-                     "current "
-                     "file with --config. Or run `cairn keys new nodeN --add --config FILE` for "
-                     "each such node, and install its new key as keys/nodeN.key.",
+                     "current file with --config. Or run `cairn keys new nodeN --add --config "
+                     "FILE` for each such node, and install its new key as keys/nodeN.key.",
                      text::NodesText(nodes)));
   }
 
