@@ -64,10 +64,12 @@ inline void WriteFile(const std::string& path, const std::string& content) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << content;
 }
 
+/// Writes only one byte, so that a concurrent reader never sees a shorter file.
 inline void FlipBit(const std::string& path, std::size_t offset) {
-  std::string content = ReadFile(path);
-  content.at(offset) = static_cast<char>(content.at(offset) ^ 0x10);
-  WriteFile(path, content);
+  const auto flipped = static_cast<char>(ReadFile(path).at(offset) ^ 0x10);
+  std::fstream(path, std::ios::binary | std::ios::in | std::ios::out)
+      .seekp(static_cast<std::streamoff>(offset))
+      .put(flipped);
 }
 
 }  // namespace cairn::storage

@@ -83,8 +83,15 @@ TEST_F(HistoryStoreTest, ADamagedTileIsMadeAgain) {
   const auto store = Open(2 * kTileBlocks);
   AwaitWhole(*store);
   ExpectRightRoots(*store, 2 * kTileBlocks + 1);
-  FlipBit(directory_.Sub("history/0"), 5 * sizeof(Hash));  // while it is in use
-  while (store->RootAt(6) != RootOf(6)) {
+}
+
+TEST_F(HistoryStoreTest, TheScrubRepairsATileThatNobodyReads) {
+  const auto store = Open(2 * kTileBlocks);
+  AwaitWhole(*store);
+  const std::string file = directory_.Sub("history/0");
+  const std::string intact = ReadFile(file);
+  FlipBit(file, 5 * sizeof(Hash));
+  while (ReadFile(file) != intact) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   AwaitWhole(*store);
