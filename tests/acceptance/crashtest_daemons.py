@@ -55,7 +55,9 @@ TRIALS = {
     # calls have no deadline, so they wait for ever on a silent connection.
     "moleculer-all": Trial("moleculer", version="0.14.35",
                            may_fail=("(before|outage) at put .*/info/", "freeze")),
-    "patroni": Trial("patroni", ("--timeout", "180s")),
+    # Patroni 3.0.2 guards its watch only with TCP's keep-alives, which a frozen server still
+    # answers. The replica then decides by a stale cache: see its issues 2180 and 2783.
+    "patroni": Trial("patroni", ("--timeout", "180s"), may_fail=("timed_out: freeze",)),
 }
 
 
