@@ -171,7 +171,7 @@ add_executable(cairn src/cli/main.cc)
 foreach(part node ports engine storage core net wire base load client)
   target_link_libraries(cairn PRIVATE $<TARGET_OBJECTS:cairn_${part}>)
 endforeach()
-target_link_libraries(cairn PRIVATE cairn_cli)
+target_link_libraries(cairn PRIVATE cairn_cli ${CMAKE_DL_LIBS})
 target_compile_options(cairn PRIVATE ${cold})
 target_compile_definitions(cairn PRIVATE $<$<BOOL:${CAIRN_STATIC}>:CAIRN_STATIC>)
 set_target_properties(cairn PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}
