@@ -144,7 +144,11 @@ TEST(StateCrashTest, TheLoopReadsAndAppliesWhileTheWriterIsHeldAtAnyChangeOfTheD
 }
 
 std::size_t AllocatedBytes() {
+#if __GLIBC_PREREQ(2, 33)
   const struct mallinfo2 heap = mallinfo2();
+#else
+  const struct mallinfo heap = mallinfo();
+#endif
   return heap.uordblks + heap.hblkhd;
 }
 
