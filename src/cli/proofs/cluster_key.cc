@@ -11,7 +11,7 @@
 namespace cairn::cli {
 namespace {
 
-std::string PolicyText(const std::string& cluster_key, const Signers& signers) {
+std::string WitnessPolicy(const std::string& cluster_key, const Signers& signers) {
   std::string text;
   std::string names;
   for (const auto& [node, signer] : signers) {
@@ -104,12 +104,12 @@ int PrintClusterKey(const Invocation& command, KeyForm form) {
   if (command.json) {
     *command.streams.out << text::Dump({{"cluster_key", key},
                                         {"vkeys", lines},
-                                        {"policy", PolicyText(key, signers)}})
+                                        {"policy", WitnessPolicy(key, signers)}})
                          << "\n";
   } else if (form == KeyForm::kKey) {
     *command.streams.out << key << "\n";
   } else if (form == KeyForm::kPolicy) {
-    *command.streams.out << PolicyText(key, signers);
+    *command.streams.out << WitnessPolicy(key, signers);
   } else {
     for (const std::string& line : lines) {
       *command.streams.out << line << "\n";
