@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from harness.case import ProcessTest, steady_leader
-from harness.cluster import wait_until
+from harness.cluster import slow_clock, wait_until
 
 
 def rot(node, needle):
@@ -75,7 +75,8 @@ class NewestBlock(ProcessTest):
         cluster.stop()
         for node_id in cluster.nodes:
             shutil.copytree(cluster[node_id].data, cluster.directory / f"before{node_id}")
-        cluster.start()
+        for node in cluster.nodes.values():
+            node.start(wrap=slow_clock(node))  # An idle second would store the decision.
         # A leader writes a block before it is decided. A follower may get it afterwards.
         node = cluster[steady_leader(cluster)]
         others = [node_id for node_id in cluster.nodes if node_id != node.id]
