@@ -92,7 +92,7 @@ def javascript_results(commands: list[list[str]], **options: Any) -> Any:
     """The same for verify.mjs."""
     return json.loads(subprocess.check_output(
         [require("node"), ROOT / "tests/proofs/run_demands.mjs"],
-        input=json.dumps(commands).encode(), **options))
+        input=json.dumps(commands).encode(), timeout=300, **options))
 
 
 def results_of_all(words: list[str], cluster_key: str, folder: pathlib.Path) -> list[Any]:
