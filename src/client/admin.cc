@@ -48,6 +48,14 @@ Result<api::FaultDone> SendAtMostOnce(Client& client, NodeId node, const api::Ca
   return Expect<api::FaultDone>(client.Ask(node, call, false));
 }
 
+/// Returns the result of the second attempt, unless it says "not applied" and the first may be.
+template <typename T>
+Result<T> CombineAttempts(const Result<T>& first, const Result<T>& second) {
+  const bool is_unknown = first.status().code() == Code::kUnknownOutcome &&
+                          second.status().code() == Code::kUnavailable;
+  return is_unknown ? first : second;
+}
+
 /// Returns the base that the reply to a ChainCall reports, or 0.
 Slot ReportedBase(const api::ReplyBody& reply) {
   if (const auto* part = std::get_if<api::ChainPart>(&reply)) {
@@ -154,7 +162,7 @@ Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBo
 
 Result<api::FaultDone> Reload(Client& client, NodeId node) {
   Result<api::FaultDone> done = SendAtMostOnce(client, node, api::ReloadCall{});
-  if (done.status().code() != Code::kUnavailable) {
+  if (done.status().code() != Code::kUnknownOutcome) {
     return done;
   }
   // A reload that changes this client's own entry closes its connection, and the reply is lost.
@@ -165,7 +173,7 @@ Result<api::FaultDone> Reload(Client& client, NodeId node) {
         "it no longer accepts your key, so it has probably reloaded; to make sure, reload "
         "again with a current key");
   }
-  return hello.ok() ? SendAtMostOnce(client, node, api::ReloadCall{}) : done;
+  return hello.ok() ? CombineAttempts(done, SendAtMostOnce(client, node, api::ReloadCall{})) : done;
 }
 
 Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b) {
@@ -176,29 +184,19 @@ Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, Nod
     return Status::Usage("a link has two ends; name two different nodes");
   }
   Result<std::string> done = SendAdminCall(client, a, api::FaultCall{kind, a, b, 0});
-  if (done.status().code() == Code::kUnavailable) {
-    done = SendAdminCall(client, b, api::FaultCall{kind, b, a, 0});
+  if (done.status().code() == Code::kUnavailable || done.status().code() == Code::kUnknownOutcome) {
+    done = CombineAttempts(done, SendAdminCall(client, b, api::FaultCall{kind, b, a, 0}));
   }
   return done;
 }
 
 Result<std::string> FailProcess(Client& client, NodeId node) {
-  CAIRN_RETURN_IF_ERROR(client.FindNode(node));
-  CAIRN_RETURN_IF_ERROR(client.Hello(node));
-  const Result<api::FaultDone> done = Expect<api::FaultDone>(
-      client.Ask(node, api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0}, false));
-  Link& link = client.link(node);
-  if (done.ok()) {
-    return done->words;
+  Result<std::string> done =
+      SendAdminCall(client, node, api::FaultCall{api::FaultCall::Kind::kFailProcess, 0, 0, 0});
+  if (done.status().code() == Code::kUnknownOutcome && !client.link(node).Connected()) {
+    return "node " + std::to_string(node) + " was killed";
   }
-  if (done.status().code() != Code::kUnavailable) {
-    return done.status();
-  }
-  if (link.Connected()) {
-    return Status::Unknown(config::NodeText(link.address()) +
-                           " was told to fail, but is still connected and did not answer");
-  }
-  return "node " + std::to_string(node) + " was killed";
+  return done;
 }
 
 }  // namespace cairn::client

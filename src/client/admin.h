@@ -22,11 +22,12 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
-/// Sends a call, such as an api::FaultCall, at most once. Returns the reply's text.
+/// Sends a call, such as an api::FaultCall, at most once. Returns the reply's text, or
+/// kUnknownOutcome if the reply is lost.
 Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBody& call);
 /// Makes the node reload the keys and clients of its cluster file.
 Result<api::FaultDone> Reload(Client& client, NodeId node);
-/// Sends failLink or fixLink to `a`, or to `b` if `a` is unavailable.
+/// Sends failLink or fixLink to `a`, or to `b` if `a` does not answer.
 Result<std::string> SendLinkFault(Client& client, api::FaultCall::Kind kind, NodeId a, NodeId b);
 /// Kills the node's process. The node can't reply, so a closed connection counts as success.
 Result<std::string> FailProcess(Client& client, NodeId node);

@@ -34,7 +34,7 @@ class DirectCall final : public Task {
     if (!reply_ && !repeat_ && !link_->Connected()) {
       link_->Close();  // A queued call must not reach the node after a restart.
     }
-    done_(reply_ ? *std::move(reply_) : DirectReply{link_->NoAnswer()});
+    done_(reply_ ? *std::move(reply_) : DirectReply{NoReplyError()});
     return std::nullopt;
   }
 
@@ -47,6 +47,16 @@ class DirectCall final : public Task {
   }
 
  private:
+  Status NoReplyError() {
+    if (repeat_ || !sent_at_) {
+      return link_->NoAnswer();
+    }
+    return Status::Unknown(config::NodeText(link_->address()) +
+                           (link_->Connected() ? " is connected but did not answer"
+                                               : " disconnected before it answered") +
+                           ", so the command may have taken effect; check with `cairn status`");
+  }
+
   bool MayAnswer(Micros now) {
     if (now < began_ + kConnectionCheckInterval || link_->Connected()) {
       return true;

@@ -7,7 +7,9 @@
 namespace cairn::client {
 
 struct DirectReply {
-  Result<api::ReplyBody> reply;  ///< kUnavailable if the node does not reply.
+  /// If the node does not reply: kUnknownOutcome after sending a call without `repeat`, otherwise
+  /// kUnavailable.
+  Result<api::ReplyBody> reply;
   /// The node does not have the key that this client expects, so the call was not sent.
   bool has_other_key = false;
 };

@@ -306,6 +306,51 @@ TEST_F(ClientCallsTest, ADyingNodeNeedNotAnswer) {
   EXPECT_EQ(fake_.nodes[2].calls.size(), 1U);
 }
 
+TEST_F(ClientCallsTest, AnAdminCallIsUnavailableOnlyIfNoNodeHasReceivedIt) {
+  const std::map<std::string, std::function<Status()>> calls = {
+      {"wipe",
+       [&] { return SendAdminCall(client_, 2, api::FaultCall{FaultKind::kWipe}).status(); }},
+      {"reload", [&] { return Reload(client_, 2).status(); }},
+      {"link 2-3", [&] { return SendLinkFault(client_, FaultKind::kFailLink, 2, 3).status(); }},
+      {"link 3-2", [&] { return SendLinkFault(client_, FaultKind::kFailLink, 3, 2).status(); }}};
+  FakeNode& node = fake_.nodes[2];
+  fake_.nodes[3].up = false;
+  for (const auto& [name, call] : calls) {
+    for (const bool stays_connected : {false, true}) {
+      node.up = true;
+      node.answer = [&](const api::CallBody&) {
+        node.up = stays_connected;
+        return std::nullopt;
+      };
+      EXPECT_EQ(call().code(), Code::kUnknownOutcome) << name << " " << stays_connected;
+    }
+    node.up = false;
+    EXPECT_EQ(call().code(), Code::kUnavailable) << name;
+  }
+}
+
+TEST_F(ClientCallsTest, AReloadWithALostReplyStaysUnknownUnlessItsRepetitionIsServed) {
+  FakeNode& node = fake_.nodes[2];
+  for (const Code second : {Code::kUnavailable, Code::kUsage, Code::kConditionFailed}) {
+    node.calls.clear();
+    node.answer = [&](const api::CallBody&) {
+      return node.calls.size() == 1 ? std::nullopt
+                                    : std::optional(FakeCluster::Failed(second, "refused"));
+    };
+    EXPECT_EQ(Reload(client_, 2).status().code(),
+              second == Code::kUnavailable ? Code::kUnknownOutcome : second);
+    EXPECT_EQ(node.calls.size(), 2U);
+  }
+}
+
+TEST_F(ClientCallsTest, ANodeThatRefusesToFailWasNotKilled) {
+  fake_.nodes[2].answer = [this](const api::CallBody&) {
+    fake_.nodes[2].up = false;
+    return FakeCluster::Failed(Code::kUnavailable, "the node is stopping");
+  };
+  EXPECT_EQ(FailProcess(client_, 2).status().code(), Code::kUnavailable);
+}
+
 TEST_F(ClientCallsTest, NoFaultIsLeftWaitingForADeadNode) {
   fake_.nodes[2].up = false;
   EXPECT_EQ(FailProcess(client_, 2).status().code(), Code::kUnavailable);
