@@ -279,9 +279,6 @@ class EtcdAuthOnSeveralNodes(WithUsers, ProcessTest):
         old_file, cluster.config = cluster.config, cluster.copy_of_file("new.toml")
         old_text = old_file.read_text()
         node = cluster.enlist(2)
-        # The reservation derives a client port from node 1's ports, and it must exist.
-        while cluster.peer_port(2) - cluster.peer_port(1) + cluster.client_port(1) > 65535:
-            cluster.enlist(2)
         url = f"http://127.0.0.1:{cluster.peer_port(2)}"
         wait_until("the member is reserved", lambda: self.port().ctl(
             "--user", f"admin:{self.token}", "member", "add", "second", "--peer-urls", url,

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -139,8 +140,25 @@ bool IsPeerPortInUse(const Members& table, const MemberAddress& address) {
   });
 }
 
+/// Lowers the client port until it is free on its host, and disables the optional ports that are not.
+void AvoidPortsInUse(const Members& table, MemberAddress* address) {
+  std::set<std::uint16_t> used = {0, address->peer_port};
+  for (const Member& member : table.entries) {
+    if (const MemberAddress& other = member.address;
+        text::Lower(other.host) == text::Lower(address->host)) {
+      used.insert({other.client_port, other.peer_port, other.http_port, other.etcd_port});
+    }
+  }
+  for (std::uint16_t* const port : {&address->http_port, &address->etcd_port}) {
+    *port = used.insert(*port).second ? *port : 0;
+  }
+  while (used.contains(address->client_port)) {
+    --address->client_port;
+  }
+}
+
 /// Completes a node of which only the host and peer port are known. It gets the lowest free id, and
-/// the same offset between its peer and client ports as the serving node.
+/// the same offset between its peer and client ports as the serving node, if that is possible.
 RpcStatus CompleteNewMember(const api::StatusReport& report, bool has_keys, Member* node) {
   const Members& table = report.members.table;
   const auto is_taken = [&](NodeId id) { return table.Find(id) != nullptr; };
@@ -159,14 +177,14 @@ RpcStatus CompleteNewMember(const api::StatusReport& report, bool has_keys, Memb
   const MemberAddress& own = report.listens;
   MemberAddress& address = node->address;
   const int client_port = address.peer_port - own.peer_port + own.client_port;
-  // An out-of-range port becomes 0, which the leader rejects.
-  address.client_port = std::in_range<std::uint16_t>(client_port)
+  address.client_port = client_port > 0 && std::in_range<std::uint16_t>(client_port)
                             ? static_cast<std::uint16_t>(client_port)
-                            : std::uint16_t{0};
+                            : address.peer_port;
   if (address.peer_port == own.peer_port) {  // Assume another machine with the same setup.
     address.http_port = own.http_port;
     address.etcd_port = own.etcd_port;
   }
+  AvoidPortsInUse(table, &address);
   return {};
 }
 

@@ -137,6 +137,20 @@ TEST_F(MemberChangesTest, ANodeThatTheFileLacksGetsTheLowestFreeIdAndPortsLikeTh
             "9 etcdserver: a cluster has at most 9 nodes: remove one first");
 }
 
+TEST_F(MemberChangesTest, ThePortsThatANewNodeGetsExistAndAreFree) {
+  const std::vector<std::pair<std::string, MemberAddress>> cases = {
+      {"http://c:65535", {"c", 65534, 65535}},
+      {"http://c:65532", {"c", 65533, 65532}},
+      {"http://d:2", {"d", 4, 2}},
+      {"http://d:1", {"d", 3, 1}},  // Without an etcd port, because 2 is in use.
+      {"http://e:3", {"e", 5, 3}},
+      {"http://e:1", {"e", 65535, 1, 0, 2}}};
+  for (const auto& [url, address] : cases) {
+    EXPECT_EQ(Said(Add(url)), "0 ");
+    EXPECT_EQ(TakeCalls().at(0).address, address) << url;
+  }
+}
+
 TEST_F(MemberChangesTest, AnUpdateKeepsTheIdAndASuccessorHasAnotherOne) {
   const Json id = IdAt(1);
   const Json move = {{"ID", id}, {"peerURLs", Json::array({"http://[::1]:9"})}};
