@@ -91,7 +91,7 @@ Node::Node(const config::Cluster& cluster, NodeId self, DurableState* durable,
   if (cluster.allow_faults && cluster.Find(self)->http_port != 0) {
     trace_.RecordForPage();
   }
-  driver_.stops().SetCrashHook([this](const char* when) { service_.DeliverLastTrace(when); });
+  driver_.stops().SetCrashHook([this](const char* when) { service_.DeliverLastReplies(when); });
   settings_.SyncMembers();
   key_checked_ = !durable->recovered.heads.origin.empty();  // Open has checked the key.
   durable->recovered.blocks.clear();

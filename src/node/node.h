@@ -59,9 +59,8 @@ class Node {
     return reason && reason->kind == replica::ExitReason::Kind::kInstalled;
   }
 
-  /// Delivers the last events to the clients of the trace. `when` is as in api::TracePart::crash.
-  /// Requires: the node runs no further turn.
-  void EndTrace(const char* when) { service_.DeliverLastTrace(when); }
+  /// See Service::DeliverLastReplies. Requires: the node runs no further turn.
+  void DeliverLastReplies(const char* when) { service_.DeliverLastReplies(when); }
 
   /// Starts a graceful shutdown. Keep calling RunOnce until IsShutdownDone.
   void BeginShutdown() { shutdown_.Begin(system::MonotonicNow()); }

@@ -1,6 +1,10 @@
 """Stops: what a person can have a node suffer, where faults are allowed. Each is shown by the status,
 ends with its opposite, and breaks no rule."""
 
+import contextlib
+import time
+
+from harness import raw_client
 from harness.case import ProcessTest, SharedClusterTest, report_of, steady_leader
 from harness.cluster import wait_until
 
@@ -148,6 +152,41 @@ class StopsWithOneLeader(_StopsCase):
             self.assertEqual(tip, slot if has_it else before)
             node.start()
             cluster.settle()
+
+
+class FatalFaults(ProcessTest):
+    def test_a_node_ends_only_after_the_client_has_had_time_to_read_the_reply(self):
+        """ZeroMQ discards a reply that the client has not read when the connection closes."""
+        cluster = self.make_steady_cluster(3)
+        header = raw_client.header_of(cluster)
+        cluster.form()
+        node = cluster[cluster.follower()]
+        crash_before, crash_after, wipe = 11, 12, 17
+        for kind, last_words in ((crash_before, "right before a commit"),
+                                 (crash_after, "right after a commit"), (wipe, "quarantine")):
+            cluster.settle()
+            client = raw_client.RawClient(cluster.client_port(node.id), header)
+            with self.subTest(kind), contextlib.closing(client):
+                client.say(raw_client.fault(kind, 0, 0))
+                client.hear()
+                cluster.put("key", "value", "--node", str(cluster.leader()))
+                node.says(last_words)
+                time.sleep(0.5)
+                client.socket.setblocking(False)
+                self.assertRaises(BlockingIOError, client.hear)
+            if kind != wipe:
+                self.assertEqual(node.wait_exit(), -9)
+                node.start()
+        node.says("starts empty after the wipe")
+
+    def test_wipes_do_not_count_as_a_crash_loop(self):
+        cluster = self.make_cluster(3).form()
+        cluster.put("key", "value")
+        for _ in range(7):
+            for command in (("fault", "wipe", "1"), ("wait", "--readmitted", "1")):
+                done = cluster.cairn(*command)
+                self.assertEqual(done.code, 0, done)
+        self.assertEqual(cluster.get("key", "--stale", "--node", "1"), b"value")
 
 
 class StopsDenied(ProcessTest):

@@ -253,11 +253,11 @@ bool Serve(node::Node* node, NodeId id, Signals& signals, ServiceManager* manage
 
 [[noreturn]] void RestartServer(const node::Node& node, const std::string& why) {
   terminal::RestoreTerminal();
-  if (node.has_new_base() || node.has_lost_files()) {
-    start::RestartAfterProgress(why);
-  }
   if (node.is_wiped()) {
     ::setenv(kWipedVariable, "1", 1);
+  }
+  if (node.is_wiped() || node.has_new_base() || node.has_lost_files()) {
+    start::RestartAfterProgress(why);
   }
   const auto& reason = node.exit_reason();
   const system::ScopedLogPeers about{reason ? reason->peer : 0};
@@ -355,7 +355,7 @@ int RunServer(const ServerArgs& args) {
   node.value()->trace().SetConsoleKinds(args.trace.empty() ? 0 : trace.value());
   const bool must_stop = Serve(node->get(), args.id, signals, &manager);
   if (const auto& why = node.value()->restart_reason(); why && !must_stop) {
-    node.value()->EndTrace(node.value()->is_wiped() ? "wipe" : "restart");
+    node.value()->DeliverLastReplies(node.value()->is_wiped() ? "wipe" : "restart");
     RestartServer(*node.value(), *why);
   }
   manager.NotifyStopping();
@@ -364,7 +364,7 @@ int RunServer(const ServerArgs& args) {
     spdlog::warn("stopping; the next start handles this: {}", *why);
     RestoreFilesAndExit();
   }
-  node.value()->EndTrace("stop");
+  node.value()->DeliverLastReplies("stop");
   {
     // Close the ports before the flush, so that no client waits on a port that nobody serves.
     const std::unique_ptr<node::Node> closed = std::move(node).value();

@@ -107,6 +107,10 @@ void ClientPorts::CutClients(std::span<const std::uint64_t> spared) {
   }
 }
 
+bool ClientPorts::MayBeConnected(const ReturnAddress& to) const {
+  return ports_[to.port]->MayBeConnected(to);
+}
+
 bool ClientPorts::IsDraining() const {
   return std::ranges::any_of(ports_, [](const auto& port) { return port->IsDraining(); });
 }

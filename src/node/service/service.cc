@@ -102,6 +102,16 @@ void Service::HandleCallsWhilePaused(int max_calls) {
   }
 }
 
+void Service::DeliverLastReplies(const char* when) {
+  DeliverLastTrace(when);
+  // A client's ZeroMQ discards an unread reply when the connection closes.
+  while (system::MonotonicNow() < fatal_fault_deadline_ &&
+         port_->MayBeConnected(fatal_fault_client_)) {
+    net::WaitFor(std::array<net::Port*, 1>{port_}, /*timeout_ms=*/10, {});
+    (void)port_->Next();
+  }
+}
+
 void Service::DeliverLastTrace(const char* when) {
   constexpr Micros kSendTimeout = 100'000;
   if (!trace_->IsPolled()) {
@@ -197,6 +207,20 @@ std::size_t Service::ServeBackup(engine::InboundCall& call) {
   return kMaxCatchUpBytes;
 }
 
+std::size_t Service::ServeFault(const engine::InboundCall& call) {
+  using enum api::FaultCall::Kind;
+  const auto& fault = std::get<api::FaultCall>(call.body);
+  const Result<std::string> done = hooks_.fault(fault);
+  if (done.ok() && (fault.kind == kWipe || fault.kind == kCrashBeforeCommit ||
+                    fault.kind == kCrashAfterCommit)) {
+    fatal_fault_client_ = call.address;
+    fatal_fault_deadline_ = system::MonotonicNow() + kSecond;
+  }
+  port_->Reply(call.address, done.ok() ? api::ReplyBody(api::FaultDone{done.value()})
+                                       : api::AnswerFromStatus(done.status()));
+  return engine::kSmallReplyBytes;
+}
+
 std::size_t Service::ServeDeferred(engine::InboundCall& call) {
   return std::visit(
       [&](auto& body) -> std::size_t {
@@ -215,6 +239,8 @@ std::size_t Service::ServeDeferred(engine::InboundCall& call) {
           return proofs_.BeginReceipt(call, system::MonotonicNow());
         } else if constexpr (std::is_same_v<Body, api::BackupCall>) {
           return ServeBackup(call);
+        } else if constexpr (std::is_same_v<Body, api::FaultCall>) {
+          return ServeFault(call);
         } else if constexpr (std::is_same_v<Body, api::TraceCall>) {
           port_->Reply(call.address, trace_->ServePoll(body, call.address));
           return kMaxCatchUpBytes;
@@ -292,12 +318,6 @@ api::ReplyBody Service::Serve(const api::ChainCall& call) const {
     }
   }
   return part;
-}
-
-api::ReplyBody Service::Serve(const api::FaultCall& call) const {
-  const Result<std::string> done = hooks_.fault(call);
-  return done.ok() ? api::ReplyBody(api::FaultDone{done.value()})
-                   : api::AnswerFromStatus(done.status());
 }
 
 api::ReplyBody Service::Serve(const api::ReloadCall& /*call*/) const {

@@ -43,9 +43,10 @@ class Service {
   /// Handles only calls about the node itself: Hello, status, faults and trace. Queues all others
   /// for the next HandleCalls.
   void HandleCallsWhilePaused(int max_calls);
-  /// Answers trace calls and drops all others, until each subscriber has fetched the last events,
-  /// for at most a second. `when` is as in api::TracePart::crash. Requires: the process exits next.
-  void DeliverLastTrace(const char* when);
+  /// Gives clients up to a second to fetch the last events of the trace, and to read the reply to a
+  /// fault that ends the process. Drops all other calls. `when` is as in api::TracePart::crash.
+  /// Requires: the process exits next.
+  void DeliverLastReplies(const char* when);
   /// Answers deferred calls from durable data, as far as time and reply buffers allow, and sends
   /// all replies. Call it at the end of each turn.
   void EndTurn();
@@ -70,12 +71,13 @@ class Service {
   /// Sends the node's facts to the ports if they have changed.
   void PublishFacts(Micros now);
   void Handle(engine::InboundCall&& call);
+  void DeliverLastTrace(const char* when);
+  std::size_t ServeFault(const engine::InboundCall& call);
   std::size_t ServeDeferred(engine::InboundCall& call);
   std::size_t ServeBackup(engine::InboundCall& call);
   [[nodiscard]] api::ReplyBody Serve(const api::Hello& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::StatusCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::ChainCall& call) const;
-  [[nodiscard]] api::ReplyBody Serve(const api::FaultCall& call) const;
   [[nodiscard]] api::ReplyBody Serve(const api::ReloadCall& call) const;
   [[nodiscard]] const storage::Identity& identity() const { return durable_->directory.identity(); }
   [[nodiscard]] const kv::StateMachine& machine() const { return *durable_->machine; }
@@ -89,6 +91,9 @@ class Service {
   Hooks hooks_;
   /// Calls that arrived during a pause. The ports limit the open calls of each client.
   std::vector<engine::InboundCall> paused_calls_;
+  /// The client of the last fault that ends the process, and how long it may take to read the reply.
+  engine::ReturnAddress fatal_fault_client_;
+  Micros fatal_fault_deadline_ = 0;
   NodeFactsTracker facts_;
   bool is_shutting_down_ = false;
   AccessControl access_;

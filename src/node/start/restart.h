@@ -10,8 +10,8 @@ namespace cairn::start {
 /// Logs `message` and executes the binary again; no destructor runs. Exits with code 6 instead if
 /// that fails, or after five restarts within a minute, which prevents a crash loop.
 [[noreturn]] void RestartNow(const std::string& message);
-/// Like RestartNow, but does not count toward the limit. Use it for a new base or a corrected
-/// cluster file.
+/// Like RestartNow, but does not count toward the limit. Use it for a new base, a requested
+/// wipe or a corrected cluster file.
 [[noreturn]] void RestartAfterProgress(const std::string& message);
 
 }  // namespace cairn::start

@@ -64,6 +64,9 @@ class NativePort final : public ClientPort {
   void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool CanServeDeferred() const override { return !ready_.empty(); }
+  [[nodiscard]] bool MayBeConnected(const ReturnAddress& to) const override {
+    return listener_->Has(to.connection);
+  }
   [[nodiscard]] bool IsDraining() const override {
     return facts_.leaving && listener_->unsent() > 0;
   }
