@@ -132,12 +132,12 @@ class FileReader : private TableReader {
     if (!tls.ok()) {
       return tls.status();
     }
-    tls_ = std::move(tls).value();
+    cluster_.default_tls = std::move(tls).value();
     const Result<std::string> authority = ReadClientCaPath(table, *this, Folder());
     if (!authority.ok()) {
       return authority.status();
     }
-    tls_.client_ca = authority.value();
+    cluster_.default_tls.client_ca = authority.value();
     const Result<std::string> name =
         Require<std::string>(table, "[cluster]", "name", "\"a name for this cluster\"");
     if (!name.ok()) {
@@ -171,7 +171,7 @@ class FileReader : private TableReader {
         !status.ok()) {
       return status;
     }
-    if (cluster_.require_client_certificate && tls_.client_ca.empty() && !lenient_) {
+    if (cluster_.require_client_certificate && cluster_.default_tls.client_ca.empty() && !lenient_) {
       return ErrorAt(*table.get("require_client_certificate"),
                      "require_client_certificate needs the authority of these certificates; write "
                      "http_client_ca, or run `cairn keys certs`");
@@ -256,8 +256,8 @@ class FileReader : private TableReader {
     if (!tls.ok()) {
       return tls.status();
     }
-    node.tls = tls->enabled() ? tls.value() : tls_;
-    node.tls.client_ca = tls_.client_ca;
+    node.tls = tls->enabled() ? tls.value() : cluster_.default_tls;
+    node.tls.client_ca = cluster_.default_tls.client_ca;
     Result<std::vector<std::string>> urls = ReadHttpUrls(table, *this);
     if (!urls.ok()) {
       return urls.status();
@@ -329,7 +329,7 @@ class FileReader : private TableReader {
       }
     }
     Result<std::vector<Client>> clients =
-        ReadClients(root_, *this, taken, lenient_ || !tls_.client_ca.empty());
+        ReadClients(root_, *this, taken, lenient_ || !cluster_.default_tls.client_ca.empty());
     if (!clients.ok()) {
       return clients.status();
     }
@@ -378,7 +378,7 @@ class FileReader : private TableReader {
 
   /// Who asks for clients' certificates must not get ports that serve everybody.
   Status CheckAuthority() {
-    if (lenient_ || tls_.client_ca.empty()) {
+    if (lenient_ || cluster_.default_tls.client_ca.empty()) {
       return Status::Ok();
     }
     const toml::node& where = *root_["cluster"]["http_client_ca"].node();
@@ -424,7 +424,6 @@ class FileReader : private TableReader {
   const toml::table& root_;
   const bool lenient_;
   Cluster cluster_;
-  keys::TlsFiles tls_;  // of nodes that have none of their own
   std::map<NodeId, std::size_t> lines_;
 };
 

@@ -75,6 +75,8 @@ struct Cluster {
   /// How often a quiet watch of etcd's API with `progress_notify` is told its revision.
   std::optional<std::uint32_t> etcd_progress_seconds = std::nullopt;
   bool require_client_certificate = false;
+  /// The TLS files of [cluster], which apply to each node that has none of its own.
+  keys::TlsFiles default_tls = {};
 
   [[nodiscard]] bool has_keys() const;
 

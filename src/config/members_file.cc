@@ -36,16 +36,7 @@ std::string TlsLines(const keys::TlsFiles& tls, const Cluster& file) {
              : "";
 }
 
-/// Returns the TLS files that all nodes share, or empty paths if the nodes differ.
-keys::TlsFiles SharedTls(const Cluster& file) {
-  const keys::TlsFiles& first = file.nodes.front().tls;
-  const bool is_shared = std::ranges::all_of(file.nodes, [&first](const NodeAddress& node) {
-    return node.tls.certificate == first.certificate && node.tls.key == first.key;
-  });
-  return is_shared ? first : keys::TlsFiles{};
-}
-
-std::string NodeSection(const NodeAddress& node, const Cluster& file, bool shares_tls) {
+std::string NodeSection(const NodeAddress& node, const Cluster& file) {
   std::string text = "\n[[node]]\nid = " + std::to_string(node.id) + "\n" +
                      (node.name.empty() ? "" : TomlLine("name", node.name)) +
                      TomlLine("host", node.host) + PortLine("client_port", node.client_port) +
@@ -66,7 +57,9 @@ std::string NodeSection(const NodeAddress& node, const Cluster& file, bool share
   if (node.key) {
     text += TomlLine("key", node.key->ToBase64());
   }
-  return shares_tls ? text : text + TlsLines(node.tls, file);
+  const bool has_default_tls =
+      node.tls.certificate == file.default_tls.certificate && node.tls.key == file.default_tls.key;
+  return has_default_tls ? text : text + TlsLines(node.tls, file);
 }
 
 std::string PinsLine(const std::vector<Hash>& pins) {
@@ -148,7 +141,7 @@ Status CheckSameRights(const Cluster& file, const api::FileClient& caller, const
 
 bool MayServeHttp(const NodeAddress& node, const Cluster& file) {
   const bool needs_tls = !IsLoopback(node.host) || !file.nodes.front().tls.client_ca.empty();
-  return !needs_tls || (node.key && (SharedTls(file).enabled() || node.tls.enabled()));
+  return !needs_tls || (node.key && (file.default_tls.enabled() || node.tls.enabled()));
 }
 
 bool MayServeEtcd(const NodeAddress& node, const Cluster& file) {
@@ -160,7 +153,7 @@ bool MayServeEtcd(const NodeAddress& node, const Cluster& file) {
 }
 
 std::string FormatNode(const NodeAddress& node, const Cluster& file) {
-  return NodeSection(node, file, SharedTls(file).enabled());
+  return NodeSection(node, file);
 }
 
 Hash ClientsDigest(const Cluster& file) {
@@ -294,13 +287,12 @@ std::string FormatCluster(const Cluster& file, const Members& members,
   if (file.etcd_progress_seconds) {
     text += "etcd_progress_seconds = " + std::to_string(*file.etcd_progress_seconds) + "\n";
   }
-  const keys::TlsFiles shared = SharedTls(file);
-  text += TlsLines(shared, file);
+  text += TlsLines(file.default_tls, file);
   if (const std::string& authority = file.nodes.front().tls.client_ca; !authority.empty()) {
     text += PathLine("http_client_ca", authority, file);
   }
   for (const NodeAddress& node : ResolveNodes(members, file)) {
-    text += NodeSection(node, file, shared.enabled());
+    text += NodeSection(node, file);
   }
   for (const Client& client : file.clients) {
     text += ClientSection(client);

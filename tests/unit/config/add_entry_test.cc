@@ -47,6 +47,28 @@ TEST_F(AddEntryTest, ANewNodeGetsFreePortsAndAKeyAndAMovedNodeKeepsBoth) {
   EXPECT_NE(ReadTextFile(path_)->find("client_port = 5001 # ours\r\n"), std::string::npos);
 }
 
+TEST_F(AddEntryTest, ANewNodeServesTlsOnlyIfTheClusterTableHasACertificate) {
+  const std::string tls = "http_cert = \"a.pem\"\nhttp_key = \"a.key\"\n";
+  for (const NodeId nodes : {1U, 2U}) {
+    for (const bool is_shared : {false, true}) {
+      SCOPED_TRACE(::testing::Message() << nodes << " nodes, shared: " << is_shared);
+      std::string text = "[cluster]\nname = \"demo\"\n" + (is_shared ? tls : "");
+      for (NodeId id = 1; id <= nodes; ++id) {
+        text += "[[node]]\nid = " + std::to_string(id) + "\nhost = \"db" + std::to_string(id) +
+                "\"\nclient_port = 1\npeer_port = 2\nhttp_port = 3\netcd_port = 4\nkey = \"" +
+                keys::NewLinkKeys().public_key.ToBase64() + "\"\n" + (is_shared ? "" : tls);
+      }
+      std::ofstream(path_) << text;
+      ASSERT_EQ(Write(3, "db3").message(), "");
+      const Result<Cluster> file = LoadCluster(path_);
+      ASSERT_EQ(file.status().message(), "");
+      EXPECT_EQ(file->Find(3)->tls.enabled(), is_shared);
+      EXPECT_EQ(file->Find(3)->http_port, is_shared ? 3 : 0);
+      EXPECT_EQ(file->Find(3)->etcd_port, is_shared ? 4 : 0);
+    }
+  }
+}
+
 TEST_F(AddEntryTest, AFileWithoutATableHeaderIsLeftUnchanged) {
   Begin("cluster.name = \"demo\"\r\n");
   const std::string before = ReadTextFile(path_).value();

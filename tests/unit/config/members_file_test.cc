@@ -32,9 +32,8 @@ class MembersFileTest : public ::testing::Test {
 };
 
 TEST_F(MembersFileTest, AWrittenFileHasTheMembersAndTheOldSettings) {
-  for (NodeAddress& node : file_.nodes) {
-    node.tls = {directory_.Sub("http.pem"), "/etc/http.key"};
-  }
+  file_.default_tls = {directory_.Sub("http.pem"), "/etc/http.key"};
+  file_.nodes[0].tls = file_.nodes[1].tls = file_.default_tls;
   file_.nodes[1].http_urls = {"https://db2.example.org"};
   file_.allow_faults = true;
   file_.etcd_progress_seconds = 5;
@@ -67,6 +66,18 @@ TEST_F(MembersFileTest, AMemberWhoseCertificateIsUnknownDoesNotSpoilTheFile) {
   EXPECT_EQ(read->Find(2)->tls.certificate, "/two.pem");
   EXPECT_EQ(read->Find(2)->http_port, 8001);
   EXPECT_EQ(read->Find(4)->http_port, 0);
+}
+
+TEST_F(MembersFileTest, ANodesOwnCertificateStaysItsOwn) {
+  file_.nodes.erase(file_.nodes.begin());
+  file_.nodes[0].tls = {"/two.pem", "/two.key"};
+  for (const keys::TlsFiles& default_tls : {keys::TlsFiles{}, keys::TlsFiles{"/a.pem", "/a.key"}}) {
+    file_.default_tls = default_tls;
+    const Result<Cluster> read = WriteAndLoad();
+    ASSERT_TRUE(read.ok()) << read.status().message();
+    EXPECT_EQ(read->Find(2)->tls.key, "/two.key");
+    EXPECT_EQ(read->Find(4)->tls.key, default_tls.key);
+  }
 }
 
 TEST_F(MembersFileTest, TheFileAddsWhatTheTableLacks) {
