@@ -82,8 +82,8 @@ class ClientPort : public net::Port, public engine::Clients {
   /// Fails the open watches with kUnavailable. Only a node that allows faults tracks them.
   virtual void BreakWatches() {}
 
-  /// Returns false once the connection of a call is known to be closed.
-  [[nodiscard]] virtual bool MayBeConnected(const ReturnAddress& /*to*/) const { return true; }
+  /// Returns true while closing the connection could make its client discard a sent reply.
+  [[nodiscard]] virtual bool MayLoseReply(const ReturnAddress& /*to*/) const { return false; }
   /// Returns whether the node is stopping and clients still wait for unsent responses.
   [[nodiscard]] virtual bool IsDraining() const { return false; }
 

@@ -107,8 +107,8 @@ void ClientPorts::CutClients(std::span<const std::uint64_t> spared) {
   }
 }
 
-bool ClientPorts::MayBeConnected(const ReturnAddress& to) const {
-  return ports_[to.port]->MayBeConnected(to);
+bool ClientPorts::MayLoseReply(const ReturnAddress& to) const {
+  return ports_[to.port]->MayLoseReply(to);
 }
 
 bool ClientPorts::IsDraining() const {

@@ -44,7 +44,7 @@ class ClientPorts : public ClientPort {
   void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool CanServeDeferred() const override;
-  [[nodiscard]] bool MayBeConnected(const ReturnAddress& to) const override;
+  [[nodiscard]] bool MayLoseReply(const ReturnAddress& to) const override;
   [[nodiscard]] bool IsDraining() const override;
   [[nodiscard]] net::Traffic traffic() const override;
   [[nodiscard]] std::uint64_t dropped() const override;

@@ -104,9 +104,8 @@ void Service::HandleCallsWhilePaused(int max_calls) {
 
 void Service::DeliverLastReplies(const char* when) {
   DeliverLastTrace(when);
-  // A client's ZeroMQ discards an unread reply when the connection closes.
   while (system::MonotonicNow() < fatal_fault_deadline_ &&
-         port_->MayBeConnected(fatal_fault_client_)) {
+         port_->MayLoseReply(fatal_fault_client_)) {
     net::WaitFor(std::array<net::Port*, 1>{port_}, /*timeout_ms=*/10, {});
     (void)port_->Next();
   }

@@ -91,7 +91,7 @@ class Service {
   Hooks hooks_;
   /// Calls that arrived during a pause. The ports limit the open calls of each client.
   std::vector<engine::InboundCall> paused_calls_;
-  /// The client of the last fault that ends the process, and how long it may take to read the reply.
+  /// The client of the last fault that ends the process, and its deadline for reading the reply.
   engine::ReturnAddress fatal_fault_client_;
   Micros fatal_fault_deadline_ = 0;
   NodeFactsTracker facts_;

@@ -140,7 +140,7 @@ bool IsPeerPortInUse(const Members& table, const MemberAddress& address) {
   });
 }
 
-/// Lowers the client port until it is free on its host, and disables the optional ports that are not.
+/// Lowers the client port until it is free on its host, and disables optional ports that are in use.
 void AvoidPortsInUse(const Members& table, MemberAddress* address) {
   std::set<std::uint16_t> used = {0, address->peer_port};
   for (const Member& member : table.entries) {

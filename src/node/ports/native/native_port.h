@@ -64,7 +64,8 @@ class NativePort final : public ClientPort {
   void ServeDeferred(const std::function<std::size_t(InboundCall&)>& serve,
                      const std::function<bool()>& time_is_up) override;
   [[nodiscard]] bool CanServeDeferred() const override { return !ready_.empty(); }
-  [[nodiscard]] bool MayBeConnected(const ReturnAddress& to) const override {
+  /// A client's ZeroMQ discards the unread replies of a closed connection.
+  [[nodiscard]] bool MayLoseReply(const ReturnAddress& to) const override {
     return listener_->Has(to.connection);
   }
   [[nodiscard]] bool IsDraining() const override {
