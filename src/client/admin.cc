@@ -48,12 +48,9 @@ Result<api::FaultDone> SendAtMostOnce(Client& client, NodeId node, const api::Ca
   return Expect<api::FaultDone>(client.Ask(node, call, false));
 }
 
-/// Returns the result of the second attempt, unless it says "not applied" and the first may be.
 template <typename T>
 Result<T> CombineAttempts(const Result<T>& first, const Result<T>& second) {
-  const bool is_unknown = first.status().code() == Code::kUnknownOutcome &&
-                          second.status().code() == Code::kUnavailable;
-  return is_unknown ? first : second;
+  return HidesUnknownOutcome(first.status().code(), second.status().code()) ? first : second;
 }
 
 /// Returns the base that the reply to a ChainCall reports, or 0.

@@ -22,6 +22,12 @@ Result<std::vector<NodeReport>> AwaitReports(
 Status ReadChain(Client& client, NodeId node, std::optional<Slot> from, std::optional<Slot> to,
                  const std::function<void(const Block& block, Slot decided)>& visit);
 
+/// Returns true if reporting the `later` error would say "not applied" about a command of which an
+/// earlier step may have taken effect.
+[[nodiscard]] constexpr bool HidesUnknownOutcome(Code earlier, Code later) {
+  return earlier == Code::kUnknownOutcome && later == Code::kUnavailable;
+}
+
 /// Sends a call, such as an api::FaultCall, at most once. Returns the reply's text, or
 /// kUnknownOutcome if the reply is lost.
 Result<std::string> SendAdminCall(Client& client, NodeId node, const api::CallBody& call);

@@ -35,6 +35,10 @@ struct FaultSender {
   std::set<NodeId> down = {};
   Status failure = {};
 
+  void Fail(const Status& error) {
+    failure = HidesUnknownOutcome(failure.code(), error.code()) ? failure : error;
+  }
+
   Status FindRunning() {
     const auto reports = AwaitReports(*client, [](const api::StatusReport&) { return true; });
     CAIRN_RETURN_IF_ERROR(reports.status());
@@ -48,7 +52,7 @@ struct FaultSender {
                  late.ok()) {
         running[node.id] = late.value();  // A node with a slow disk can miss the first round.
       } else {
-        failure = late.status();
+        Fail(late.status());
       }
     }
     return Status::Ok();
@@ -60,7 +64,7 @@ struct FaultSender {
     }
     const Result<std::string> done = SendAdminCall(*client, node, call);
     if (!done.ok()) {
-      failure = done.status();
+      Fail(done.status());
       running.erase(node);
     }
     return done.ok() ? done.value() : "";
@@ -96,9 +100,9 @@ Result<std::string> Partition(Client& client, const std::vector<NodeId>& nodes) 
     for (const NodeId b : others) {
       sender.SetLink(FaultKind::kFailLink, a, b);
       if (sender.down.contains(a) && sender.down.contains(b)) {
-        sender.failure = Status::Unavailable(
+        sender.Fail(Status::Unavailable(
             text::NodesText(std::set{a, b}) +
-            " are both down, so their link is not cut; repeat the command when one runs");
+            " are both down, so their link is not cut; repeat the command when one runs"));
       }
     }
   }

@@ -213,7 +213,7 @@ int ReloadKeys(const Invocation& command) {
       if (report.ok() && report->clients != config::ClientsDigest(client.cluster())) {
         differences = {"has other clients"};
       }
-    } else {
+    } else if (!client::HidesUnknownOutcome(code, reply.status().code())) {
       code = reply.status().code();
     }
     std::string message = reply.ok() ? reply->words : reply.status().message();

@@ -54,7 +54,7 @@ class DirectCall final : public Task {
     return Status::Unknown(config::NodeText(link_->address()) +
                            (link_->Connected() ? " is connected but did not answer"
                                                : " disconnected before it answered") +
-                           ", so the command may have taken effect; check with `cairn status`");
+                           ", so the command may have taken effect; check or repeat it");
   }
 
   bool MayAnswer(Micros now) {

@@ -12,6 +12,7 @@
 
 #include "cli/common/help_command.h"
 #include "cli/common/parser.h"
+#include "cli/admin/admin_commands.h"
 #include "cli/shell/client_commands.h"
 #include "cli/shell/shell.h"
 #include "tests/unit/storage/temp_directory.h"
@@ -49,6 +50,7 @@ class CommandFixture : public ::testing::Test {
     const Streams streams{read, &out, &err,
                           [this](const config::Cluster&) { return fake_.MakeEnvironment(); }};
     AddClientCommands(&app, &global, &code, streams);
+    AddKeys(&app, &global, &code, streams);
     AddShell(&app, &global, &code, streams);
     AddHelp(&app, &code, streams);
     ParseAndRun(&app, typed, streams, &code);

@@ -43,5 +43,20 @@ TEST_F(ClusterFaultsTest, HealReportsAFrozenNodeAndStillHealsTheOthers) {
   EXPECT_EQ(healed_, (std::vector<NodeId>{2, 3}));
 }
 
+TEST_F(ClusterFaultsTest, ANodeThatIsDownDoesNotHideALostReply) {
+  for (const NodeId running : {1U, 2U}) {
+    for (auto& [id, node] : fake_.nodes) {
+      node.up = id == running;
+    }
+    fake_.nodes[running].answer = [running](const api::CallBody& body) {
+      api::StatusReport report;
+      report.replica.node = running;
+      return std::holds_alternative<api::FaultCall>(body) ? std::nullopt
+                                                          : std::optional<api::ReplyBody>(report);
+    };
+    EXPECT_EQ(Partition(client_, {1, 2}).status().code(), Code::kUnknownOutcome) << running;
+  }
+}
+
 }  // namespace
 }  // namespace cairn::client

@@ -5,6 +5,7 @@
 #include "base/keys/key_file.h"
 #include "cli/admin/admin_commands.h"
 #include "tests/unit/storage/temp_directory.h"
+#include "unit/cli/command_fixture.h"
 
 namespace cairn::cli {
 namespace {
@@ -24,6 +25,18 @@ std::pair<int, std::string> RunKeys(const std::vector<std::string>& words) {
   reversed.emplace_back("keys");
   app.parse(reversed);
   return {exit_code, out.str() + err.str()};
+}
+
+using KeysReloadTest = CommandFixture;
+
+TEST_F(KeysReloadTest, ANodeThatIsDownDoesNotHideALostReply) {
+  for (const NodeId running : {1U, 2U, 3U}) {
+    for (auto& [id, node] : fake_.nodes) {
+      node.up = id == running;
+      node.answer = [](const api::CallBody&) { return std::nullopt; };
+    }
+    EXPECT_EQ(Run({"keys", "reload", "--config", File()}), 5) << err_;
+  }
 }
 
 TEST(KeysVerbTest, ANewKeyComesWithItsTable) {
