@@ -171,7 +171,8 @@ class FileReader : private TableReader {
         !status.ok()) {
       return status;
     }
-    if (cluster_.require_client_certificate && cluster_.default_tls.client_ca.empty() && !lenient_) {
+    if (cluster_.require_client_certificate && cluster_.default_tls.client_ca.empty() &&
+        !lenient_) {
       return ErrorAt(*table.get("require_client_certificate"),
                      "require_client_certificate needs the authority of these certificates; write "
                      "http_client_ca, or run `cairn keys certs`");

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "cli/admin/admin_commands.h"
 #include "cli/common/help_command.h"
 #include "cli/common/parser.h"
-#include "cli/admin/admin_commands.h"
 #include "cli/shell/client_commands.h"
 #include "cli/shell/shell.h"
 #include "tests/unit/storage/temp_directory.h"
